@@ -44,12 +44,12 @@ export class LocalCluster {
     await node.stop()
   }
 
-  /** Runs a command against the first node. Those of `token` and `team` get the cluster key. */
-  async command(line: string, variables: Readonly<Record<string, string>> = {}) {
+  /** Runs a command against the first node. Those of `token` and `team` get the cluster key. @param words may contain spaces. */
+  async command(line: string, variables: Readonly<Record<string, string>> = {}, words: readonly string[] = []) {
     const printed = { stdout: '', stderr: '' }
     const stream = (name: keyof typeof printed) => ({ write: (text: string) => (printed[name] += text) })
     const environment = { HOME: this.folder, ROLLCALL_REGISTRY_URL: this.nodes[0]?.url, ...variables }
-    const args = [...line.split(' '), ...(/^(?:token|team|remove) /.test(line) ? ['--set', this.#key] : [])]
+    const args = [...line.split(' '), ...words, ...(/^(?:token|team|remove) /.test(line) ? ['--set', this.#key] : [])]
     const code = await runCommand(args, { stdout: stream('stdout'), stderr: stream('stderr'), environment })
     return { code, stdout: printed.stdout.trim(), stderr: printed.stderr }
   }

@@ -246,6 +246,9 @@ test('the page of a service shows what waits to everybody, and the buttons only 
 })
 
 test('calls are counted and listed by service, tool and caller, with what is missing', { skip }, async () => {
+  await region(await open('admin', '/calls'), 'Services without calls')
+    .getByText('payments/vault')
+    .waitFor()
   for (const person of ['payments', 'payments', 'support'] as const) await call('vault:get_balance', person)
   await call('ledger:get_balance', 'support')
   const isEnded = ({ outcome }): boolean => outcome !== 'unfinished'
@@ -259,9 +262,14 @@ test('calls are counted and listed by service, tool and caller, with what is mis
     3,
   )
   await region(page, 'By tool').getByRole('link', { name: 'payments/vault:get_balance 1 failed 3' }).waitFor()
+  await region(page, 'By instance')
+    .getByRole('link', { name: /vault: http.* 2 calls, .* mean \d+ ms/ })
+    .waitFor()
   await region(page, 'By caller').getByRole('link', { name: 'support-1' }).click()
   await headline(page, '1 call with')
-  await page.getByRole('row', { name: /payments\/vault:get_balance forbidden support-1 \(token \w{12}\)/ }).waitFor()
+  await page
+    .getByRole('row', { name: /payments\/vault:get_balance forbidden not allowed support-1 \(token \w{12}\)/ })
+    .waitFor()
   await page.getByLabel('Service', { exact: true }).fill('')
   await page.keyboard.press('Enter')
   await headline(page, '2 calls with')
@@ -276,6 +284,15 @@ test('calls are counted and listed by service, tool and caller, with what is mis
   await headline(page, 'At least 2 calls with these filters in the last hour.')
   const alerts = await page.getByRole('alert').allTextContents()
   assert.match(alerts.join(), /at node-b are missing.*node-c left the cluster.*counts are too low/)
+})
+
+test('the review warns of a name that imitates another', { skip }, async () => {
+  await command('service approval on')
+  ledger.tools.push(toolOf('l\u043eokup', 'Finds an account.'))
+  await until(30_000, 'the tool', async () => (await ask('/v1/approvals')).services.length === 1)
+  const page = await open('admin', '/approvals')
+  await page.getByRole('note').getByText('the name looks like "lookup"').waitFor()
+  await command('service approval off')
 })
 
 test('everybody reads the teams, only admins the tokens, and the commands of the page work', { skip }, async () => {

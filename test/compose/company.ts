@@ -15,20 +15,18 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
   const machine = new Machine({ ...variables, ROLLCALL_REGISTRY_URL: compose.url('node-a') })
   const servers = await new ManyServers().start()
   try {
-    // The guide writes `.env` beside the compose file.
     copyFileSync(join(repoRoot, files[0]), join(machine.folder, files[0]))
     for (const folder of ['deploy', 'test']) symlinkSync(join(repoRoot, folder), join(machine.folder, folder))
     machine.set('COMPOSE_FILE', files.join(':'))
     const docker = `#!/bin/sh\nPATH='${PATH}'\n[ "$1" = compose ] || exec docker "$@"\nshift\nexec ${command.join(' ')} "$@"\n`
     writeFileSync(join(machine.folder, 'bin/docker'), docker, { mode: 0o755 })
     const guide = new CompanyGuide(machine, { origin: servers.url, alerts: 'http://node-a:8080/health' })
-    await guide.follow('With compose')
-    const startedMs = []
-    for (const node of NODES) {
-      assert.equal((await fetch(`${compose.url(node)}/v1/services`)).status, 401)
-      startedMs.push(Date.parse((await compose.inspect(node, '{{.State.StartedAt}}')).trim()))
-    }
-    assert.ok(startedMs[1] - startedMs[0] > 1_000 && startedMs[2] - startedMs[1] > 1_000, 'one node at a time')
+    const starts = () => Promise.all(NODES.map((node) => compose.inspect(node, '{{.State.StartedAt}}')))
+    const before = await starts()
+    await guide.follow('1.')
+    assert.match(await guide.follow('With Compose'), /^\+ team support$.*support may use get_\*/ms)
+    for (const node of NODES) assert.equal((await fetch(`${compose.url(node)}/v1/services`)).status, 401)
+    assert.deepEqual(await starts(), before)
     await guide.follow('3.')
     await guide.isListed()
   } finally {

@@ -1,4 +1,4 @@
-/** Follows docs/company.md on two nodes: each block of settings is added with a restart, and each block of commands runs. */
+/** Follows docs/company.md on two nodes, neither of which restarts. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { CompanyGuide, SECTIONS } from './support/company-guide.ts'
+import { CompanyGuide } from './support/company-guide.ts'
 import { Machine } from './support/guide.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { until } from './support/wait.ts'
@@ -47,20 +47,12 @@ test('the guide leads from an open cluster to a private one with two teams and a
 
   const configure = async (settings) => {
     appendFileSync(config, settings)
-    for (const node of nodes) {
-      await node.kill('SIGTERM')
-      await (await node.start()).ready()
-    }
-    await until(30_000, 'a healthy cluster', isWhole)
+    await until(30_000, 'the receivers', async () => nodes.every(({ log }) => log.join().includes('settings reloaded')))
   }
   const guide = new CompanyGuide(machine, { origin, alerts: origin, configure })
   await until(30_000, 'a healthy cluster', isWhole)
   for (const step of ['1.', '2.', '3.']) await guide.follow(step)
   await guide.isListed()
-  const lines = SECTIONS.slice(0, 3).flatMap(({ blocks }) =>
-    blocks.flatMap(({ kind, code }) => (kind === 'sh' ? code.trim().split('\n') : [])),
-  )
-  assert.equal(lines.length, 8, 'with the restart, nine commands')
 
   await guide.follow('5.')
   await assert.rejects(
@@ -68,12 +60,14 @@ test('the guide leads from an open cluster to a private one with two teams and a
     /admin/,
   )
 
-  for (const title of ['6.', 'Let programs read', 'Send each team']) await guide.follow(title)
+  await guide.follow('Let programs read')
+  for (const line of ['mute payments/billing --for 2h --reason "database upgrade"', 'unmute payments/billing'])
+    await machine.shell(`ROLLCALL_TOKEN=$PAYMENTS rollcall alerts ${line}`)
   const statusWith = async (token) =>
     (await fetch(`${second.url}/v1/services`, { headers: { authorization: `Bearer ${token.trim()}` } })).status
   assert.equal(await statusWith(readFileSync(join(machine.folder, 'traefik.token'), 'utf8')), 200)
   assert.match(
-    await guide.follow('See who'),
+    await guide.follow('Who changed what'),
     /Z {2}laptop-7 \(token \w{12}\) muted payments\/billing for 2 h: database upgrade, from 127\.0\.0\.1 at node-a$/m,
   )
   await guide.follow('A secret leaks')

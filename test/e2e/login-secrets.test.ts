@@ -110,4 +110,5 @@ test('no credential is in the data, output, metrics or answers of a node, or in 
       for (const [path, text] of textsIn(node.dataDir)) assert.ok(!SECRET.test(text), path)
     }
     assert.match(b.log.join('\n'), /connections\/callback/, 'the output has the requests')
+    assert.match(b.log.join('\n'), /"instance":.*"request_id":"\w+"/, 'the output has the calls')
   }))

@@ -113,7 +113,29 @@ export const startCallingTeam = async (
       })
     }
     await (rules ? rules.assertHold(upgraded, next) : assertFirstRule(upgraded))
+    if (rules) await until(30_000, 'the merged log', () => assertLogMerges(upgraded, next))
     assert.equal(watcher.hasEnded, false, watcher.stderr)
+  }
+  const assertLogMerges = async (upgraded: NodeProcess, next: NodeProcess): Promise<true> => {
+    const headers = { authorization: `Bearer ${token}` }
+    const read = async ({ url }: NodeProcess, rest: string) =>
+      (await fetch(`${url}/v1/audit/calls${rest}`, { headers })).json()
+    const namesOf = (some: readonly { name: string }[]): string[] => [...new Set(some.map(({ name }) => name))].sort()
+    const older = namesOf(nodes.slice(nodes.indexOf(upgraded) + 1))
+    const { calls } = await read(upgraded, '?service=journal')
+    const { actor, request_id: id } = calls.find(({ node }) => node.name === upgraded.name)
+    assert.equal(calls.findLast(({ node }) => node.name === upgraded.name).request_id, undefined)
+    for (const at of [upgraded, next]) {
+      const query = `?service=journal&caller=${actor.subject}`
+      assert.deepEqual(namesOf((await read(at, query)).calls.map(({ node }) => node)), namesOf(nodes))
+      assert.equal((await read(at, `/summary${query}`)).services[0].calls, calls.length)
+    }
+    const found = await read(upgraded, `?request_id=${id}`)
+    assert.deepEqual([found.calls.length, namesOf(found.unanswered), namesOf(found.outdated)], [1, older, older])
+    assert.deepEqual((await read(upgraded, '/summary?caller=nobody')).services, [])
+    const { stderr } = await start(ROLLCALL, ['audit', 'log', '--request-id', id, '--token', token], [next]).ended
+    assert.equal(stderr.includes('feature_unavailable'), older.length > 0, stderr)
+    return true
   }
   /** The rule is for the service of the old watcher, which knows no rules. */
   const assertFirstRule = async (upgraded: NodeProcess): Promise<void> => {

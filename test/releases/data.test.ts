@@ -60,6 +60,18 @@ test('P6: a backup of 0.3.0 keeps its team protected, its token valid, and its l
   assert.deepEqual(node.faults, [])
 })
 
+test('P7: a backup of 0.5.0 keeps its policy, its records, and the heads of a former peer', async (t) => {
+  const { folder, answers, changes } = unpack(t, '0.5.0')
+  await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
+  const node = await start(t, join(folder, 'restored'), [])
+  const asOperator = ['--registry', node.url, '--data', join(folder, 'n1')]
+  await assertAnswers(node.url, answers)
+  assert.ok(Object.values(answers).some(({ body }) => body.heads?.length > 0))
+  assert.match((await rollcall('cluster', 'export', ...asOperator)).output, /^policy = "token"$/m)
+  assert.ok((await rollcall('audit', 'log', '--quiet', ...asOperator)).output.startsWith(changes))
+  assert.deepEqual(node.faults, [])
+})
+
 test('Q1: a backup of 0.4.0 keeps its rules and approvals, and its watcher keeps its logins', async (t) => {
   const { folder, answers, teamToken } = unpack(t, '0.4.0')
   await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
@@ -94,7 +106,7 @@ test('a data directory of 6e4ca93 opens whole', async (t) => {
 
   const before = contentOf(dataDir)
   const { output } = await rollcall('node', 'check', '--data', dataDir)
-  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 5/)
+  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 6/)
   assert.match(output, new RegExp(`inherited: ${new Owner('purged').id}: purged deregistration`))
   assert.deepEqual(contentOf(dataDir), before)
 

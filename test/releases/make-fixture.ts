@@ -126,6 +126,20 @@ const writeFormat5 = async ({ url, dataDir }: Started, teamToken: string): Promi
   return ['/v1/rules']
 }
 
+/** Writes what format 6 added: a policy, and a kept head of a peer. Returns the path that shows the head. */
+const writeFormat6 = async (node: Started): Promise<readonly string[]> => {
+  const asOperator = ['--registry', node.url, '--data', node.dataDir]
+  const peer = await start('n2', node, [`mesh.cluster_key_file=${join(node.dataDir, 'cluster.key')}`])
+  const [file, heads] = [join(folder, 'policy.toml'), `/v1/audit/heads?node=${peer.nodeId}`]
+  await until(60_000, 'a head', async () => (await get(node.url, heads)).body.heads.length > 0)
+  writeFileSync(file, '[registration]\npolicy = "token"\n')
+  run('cluster', 'apply', file, ...asOperator)
+  await stop(peer)
+  run('cluster', 'remove', peer.nodeId, ...asOperator)
+  rmSync(peer.dataDir, { recursive: true })
+  return [heads]
+}
+
 const singleNode = async (): Promise<[Started]> => {
   const early = await start('n1')
   await writeCommon(early.url)
@@ -150,7 +164,8 @@ for (const label of release.startsWith('0.') ? [...LIVE, 'with-tools'] : LIVE) {
 }
 const teamToken = ['6e4ca93', 'b0feae96', '0.2.0'].includes(release) ? undefined : writeFormat4(n1)
 const ofRules = teamToken === undefined || release === '0.3.0' ? [] : await writeFormat5(n1, teamToken)
-const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions), ...ofRules]
+const ofHeads = ofRules.length === 0 || release === '0.4.0' ? [] : await writeFormat6(n1)
+const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions), ...ofRules, ...ofHeads]
 const changes = teamToken && run('audit', 'log', '--quiet', '--registry', n1.url, '--data', n1.dataDir)
 const recorded = { nodeId: n1.nodeId, token, teamToken, changes, answers: await answersOf(n1.url, paths) }
 const { links } = (await get(n1.url, '/v1/audit?limit=1000')).body

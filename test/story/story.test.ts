@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
 import { SHORT_WAITS, startAgent, taskOf } from '../../packages/calls/test/nodes/support/agent.ts'
+import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { editor, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { SMALL_SERVER } from '../../packages/watcher/test/small-pool.ts'
@@ -503,4 +504,60 @@ test('the story', async (t) => {
       await agree()
     },
   )
+
+  await t.test(
+    '13. one apply closes the cluster and adds a team, and a node without settings is closed from its first answer',
+    async () => {
+      const exported = await operator('cluster', 'export')
+      writeFileSync(
+        desk.path('policy.toml'),
+        `${exported.replace('policy = "open"', 'policy = "token"')}\n[teams.billing]\n`,
+      )
+      await cluster.connected()
+      assert.match(
+        await operator('cluster', 'apply', desk.path('policy.toml')),
+        /^\+ registration.policy = "token"\n\+ team billing\n/,
+      )
+      const http = `127.0.0.1:${await freePort()}`
+      const settings = ['access.read=everyone', 'access.open_networks=', 'log.calls=false']
+      const [joining, seen] = [cluster.add({ http, settings }), new Set()]
+      await until(60_000, 'its refusal', async () =>
+        seen.add((await fetch(`http://${http}/v1/services`)).status).has(401),
+      )
+      assert.ok(!seen.has(200))
+      await (await joining).ready()
+      for (const { url } of cluster.nodes) assert.equal((await new ZyndAgent('stranger').register(url)).status, 401)
+      await operator('cluster', 'apply', desk.path('policy.toml'), '--check')
+      await agree()
+    },
+  )
+
+  await t.test('14. a disable and its record outlive the disk of the node that took it', async () => {
+    const lost = cluster.node(3)
+    const disable = [
+      'service',
+      'disable',
+      'payments/ledger:tide_3',
+      '--reason',
+      'fraud',
+      '--strict',
+      '--registry',
+      lost.url,
+    ]
+    tokens.security = await operator('token', 'mint', '--cluster', '--scope', 'admin', '--note', 'security', '-q')
+    await until(60_000, 'a majority', async () => (await as('security', ...disable)).code === 0)
+    await lost.kill()
+    rmSync(lost.dataDir, { recursive: true })
+    await operator('cluster', 'remove', lost.name)
+    for (const { url } of cluster.nodes.slice(0, 3)) {
+      await until(60_000, 'the refusal', async () =>
+        /disabled the tool \(fraud\)/.test(await accountAt(url, tokens['on-call']).call('ledger:tide_3')),
+      )
+      assert.match(
+        (await as('security', 'audit', 'log', '--registry', url)).stdout,
+        /security .*disabled payments\/ledger:tide_3 \(fraud\)/,
+      )
+    }
+    await agree()
+  })
 })

@@ -37,7 +37,7 @@ export function misuse(program: CommandFacts, call: string): string | undefined 
     if (word === '--' || word === '…' || word.startsWith('[')) return undefined
     if (skipsValue) {
       skipsValue = false
-    } else if (word.startsWith('-')) {
+    } else if (/^-./.test(word)) {
       const option = [...command.options, ...program.options].find((one) =>
         names(one).includes(word.split('=')[0] ?? ''),
       )

@@ -27,6 +27,10 @@ settings: {}
 # ROLLCALL_ALERTS_WEBHOOK_SECRET, ROLLCALL_ALERTS_RECEIVERS and ROLLCALL_LINKS_REGISTRIES. Lists of tables are JSON.
 settingsSecret: ""
 
+# Secret with the file node.toml, which becomes the settings file of all nodes. Alert receivers in it change without a
+# restart. Both values above override it.
+settingsFileSecret: ""
+
 # Port that serves /metrics without a token, on each pod and on the service NAME-nodes. 0: none.
 metricsPort: 0
 

@@ -4,7 +4,7 @@ import type { NodeId } from '@rollcall/protocol'
 import type { Alerts, DeliveryView, Mute, ReceiverView } from './api/views.ts'
 import { typeOf } from './event-types.ts'
 import { byImportance, sentenceOf } from './formats/message.ts'
-import type { AlertsInit } from './init.ts'
+import type { AlertsInit, ReceiverSettings } from './init.ts'
 import { Exchange, SILENT_MS } from './ledger/exchange.ts'
 import { byTime, Ledger } from './ledger/ledger.ts'
 import { LedgerStore } from './ledger/ledger-store.ts'
@@ -25,7 +25,10 @@ export class AlertService implements Alerts {
   readonly #store: LedgerStore
   readonly #exchange: Exchange
   readonly #watcher: Watcher
-  readonly #senders: readonly Sender[]
+  /** By the id of the receiver. That of a removed one stays, to finish its request and to go on if the receiver returns. */
+  readonly #allSenders = new Map<string, Sender>()
+  /** Those of the present receivers. */
+  #senders: readonly Sender[] = []
   /** Monotonic times of the last tick and prune, until which the ledger may be outdated, and at which this node was not ready. */
   readonly #last = { tickMs: 0, pruneMs: 0, outdatedMs: 0, unreadyMs: 0 }
   #cancelTick = (): void => {}
@@ -37,21 +40,18 @@ export class AlertService implements Alerts {
     this.#ledger = ledger
     this.#store = new LedgerStore(init)
     this.#watcher = new Watcher(init, ledger)
-    const share = (): void => void this.#share()
-    this.#senders = receiversOf(init.receivers).map((receiver) => new Sender(init, { receiver, ledger, share }))
+    // Peers would repeat a message that is under way if its sender no longer listed the receiver.
     const usable = (): string[] =>
-      this.#senders.flatMap(({ receiver, isDisabled }) => (isDisabled ? [] : [receiver.id]))
+      [...this.#allSenders].flatMap(([id, sender]) =>
+        sender.sending !== undefined || (this.#senders.includes(sender) && !sender.isDisabled) ? [id] : [],
+      )
     this.#exchange = new Exchange(init, ledger, usable)
   }
 
   async start(): Promise<void> {
-    const { clock, registry, metrics } = this.#init
+    const { clock, registry, receivers } = this.#init
     await this.#store.load(this.#ledger)
-    for (const { receiver } of this.#senders) {
-      this.#ledger.merge({ kind: 'receiver', id: receiver.id, atMs: Math.floor(clock.wallMs()) })
-      for (const outcome of ['delivered', 'retrying', 'failed'])
-        metrics.count('alert_attempts_total', { receiver: receiver.name, outcome }, 0)
-    }
+    this.setReceivers(receivers)
     this.#subscriptions = [
       registry.events.subscribe({ listener: (event) => this.#watcher.onRegistry(event) }),
       registry.catalog.subscribe((id) => this.#watcher.onHealth(id)),
@@ -65,13 +65,33 @@ export class AlertService implements Alerts {
     this.#cancelTick()
     for (const unsubscribe of this.#subscriptions) unsubscribe()
     const abort = (): void => {
-      for (const sender of this.#senders) sender.abort()
+      for (const sender of this.#allSenders.values()) sender.abort()
     }
     const cancel = this.#init.clock.schedule(STOP_MS, abort)
-    await Promise.all(this.#senders.map(({ sending }) => sending))
+    await Promise.all([...this.#allSenders.values()].map(({ sending }) => sending))
     cancel()
     abort()
     await this.#share()
+  }
+
+  get hasReceivers(): boolean {
+    return this.#senders.length > 0
+  }
+
+  setReceivers(settings: readonly ReceiverSettings[]): void {
+    const { clock, metrics } = this.#init
+    const ledger = this.#ledger
+    const share = (): void => void this.#share()
+    for (const { receiver } of this.#senders) metrics.gauge('alerts_waiting', 0, { receiver: receiver.name })
+    this.#senders = receiversOf(settings).map((receiver) => {
+      const sender = this.#allSenders.get(receiver.id) ?? new Sender(this.#init, { receiver, ledger, share })
+      sender.receiver = receiver
+      this.#allSenders.set(receiver.id, sender)
+      ledger.merge({ kind: 'receiver', id: receiver.id, atMs: Math.floor(clock.wallMs()) })
+      for (const outcome of ['delivered', 'retrying', 'failed'])
+        metrics.count('alert_attempts_total', { receiver: receiver.name, outcome }, 0)
+      return sender
+    })
   }
 
   /** Answers a request of a peer. */
@@ -144,7 +164,7 @@ export class AlertService implements Alerts {
       readyForMs: nowMs - last.unreadyMs,
       floorMs: Math.max(
         this.#ledger.horizonMs,
-        Math.min(...this.#senders.map(({ receiver }) => this.#ledger.sinceMs(receiver.id))),
+        Math.min(...[...this.#allSenders.keys()].map((id) => this.#ledger.sinceMs(id))),
       ),
     })
     for (const sender of isCurrent ? this.#senders : []) {
@@ -154,6 +174,7 @@ export class AlertService implements Alerts {
     if (isCurrent && nowMs - last.pruneMs >= PRUNE_MS) {
       last.pruneMs = nowMs
       this.#ledger.prune()
+      for (const { backlog } of this.#allSenders.values()) backlog.sift()
     }
     void this.#share()
   }

@@ -14,7 +14,26 @@ export const ALERT_TYPES = [
   'calls.down',
   'calls.up',
   'approval.waiting',
+  'access.differs',
+  'token.expiring',
 ] as const
+
+export const ACCESS_SUBJECT = 'cluster:access'
+export const TOKEN_PREFIX = 'token:'
+
+/**
+ * Returns true for an event about the cluster's access or a token. A node before 0.5.0 that retried its message would write
+ * that the alert has ended. So such nodes do not get these events, and these share no message with other events.
+ */
+export const isAboutAccess = ({ subject }: AlertEvent): boolean =>
+  subject === ACCESS_SUBJECT || subject.startsWith(TOKEN_PREFIX)
+
+const LASTING: ReadonlySet<string> = new Set([
+  'service.degraded',
+  'approval.waiting',
+  'access.differs',
+  'token.expiring',
+])
 
 /** Reasons for the end of an instance that are no failure. */
 export const PLANNED: ReadonlySet<string | undefined> = new Set(['stopped', 'revoked'])
@@ -29,5 +48,4 @@ export const typeOf = ({ type, reason, failed }: AlertEvent): string =>
 
 /** Returns true for an event that lasts until the next one of its subject. */
 export const isOpen = (event: AlertEvent | undefined): boolean =>
-  event !== undefined &&
-  (event.type.endsWith('.down') || event.type === 'service.degraded' || event.type === 'approval.waiting')
+  event !== undefined && (event.type.endsWith('.down') || LASTING.has(event.type))

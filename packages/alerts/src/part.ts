@@ -1,23 +1,32 @@
 import type { Part } from '@rollcall/module'
 import { parseLabel } from '@rollcall/protocol'
+import type { AlertService } from './alert-service.ts'
 import { alertRoutes } from './api/routes.ts'
 import { formatFor } from './formats/formats.ts'
 import type { AlertsHost, ReceiverSettings } from './init.ts'
 import { post } from './send/post.ts'
+import type { ALERT_SETTINGS } from './settings.ts'
 
-export const createPart = async (host: AlertsHost): Promise<Part> => {
+export const createPart = async (host: AlertsHost): Promise<Part<typeof ALERT_SETTINGS>> => {
   const isEdge = host.config.node.mode === 'edge'
-  const receivers = receiverSettings(host.config)
-  if (isEdge && receivers.length > 0) host.log.info('alert receivers are not used: only full nodes send alerts')
-  if (isEdge || receivers.length === 0) return { routes: alertRoutes(undefined, isEdge) }
-  // A node without receivers does not load this code.
-  const { AlertService } = await import('./alert-service.ts')
-  const service = new AlertService({ ...host, receivers, post })
-  await service.start()
+  let service: AlertService | undefined
+  const reconfigure = async (config: AlertsHost['config']): Promise<void> => {
+    const receivers = receiverSettings(config)
+    if (service !== undefined) return service.setReceivers(receivers)
+    if (receivers.length === 0) return
+    if (isEdge) return host.log.info('alert receivers are not used: only full nodes send alerts')
+    // A node that has never had receivers does not load this code.
+    const { AlertService } = await import('./alert-service.ts')
+    const created = new AlertService({ ...host, receivers, post })
+    await created.start()
+    service = created
+  }
+  await reconfigure(host.config)
   return {
-    routes: alertRoutes(service, false),
-    answer: (body, from) => service.answer(body, from),
-    stop: () => service.stop(),
+    routes: alertRoutes(() => (service?.hasReceivers ? service : undefined), isEdge),
+    answer: (body, from) => service?.answer(body, from),
+    reconfigure,
+    stop: () => service?.stop(),
   }
 }
 

@@ -3,8 +3,16 @@ import { type Static, Type } from '@sinclair/typebox'
 
 const NODE = { node_id: Type.String(), name: Type.String() }
 
+const INSTANCE = { id: Type.String(), name: Type.String({ description: 'Its address and its watcher.' }) }
+
 const MISSING = {
   unanswered: Type.Array(Type.Object(NODE), { description: 'Nodes whose calls are missing from this answer.' }),
+  outdated: Type.Optional(
+    Type.Array(Type.Object(NODE), {
+      description:
+        'Nodes before release 0.5. They log no instances, and are also unanswered if a filter has a name or a request id.',
+    }),
+  ),
   gaps: Type.Array(Type.Object({ ...NODE, gone_at: Type.String({ format: 'date-time' }) }), {
     description: 'Nodes that have left the cluster. Their calls are missing for good.',
   }),
@@ -19,6 +27,14 @@ export const LoggedCallSchema = Type.Object({
   outcome: Type.String({
     description: 'ok, tool_error, canceled or the code of an error. unfinished: it runs, or its node crashed.',
   }),
+  refusal: Type.Optional(
+    Type.String({
+      description:
+        'Why the outcome is forbidden: disabled, not_allowed, not_approved, other_watcher, not_offered, missing_scope, not_read_only or by_instance.',
+    }),
+  ),
+  instance: Type.Optional(Type.Object(INSTANCE, { description: 'Absent if no instance took the call.' })),
+  request_id: Type.Optional(Type.String({ description: 'A caller can choose it, so it need not be unique.' })),
   duration_ms: Type.Optional(Type.Integer()),
   traceparent: Type.Optional(Type.String()),
   node: Type.Object(NODE),
@@ -45,6 +61,25 @@ export const CallSummarySchema = Type.Object({
   }),
   tools: Type.Array(Type.Object({ service: Type.String(), tool: Type.String(), ...COUNTS })),
   callers: Type.Array(Type.Object({ subject: Type.String(), note: Type.String(), ...COUNTS })),
+  instances: Type.Optional(
+    Type.Array(
+      Type.Object({ service: Type.String(), ...INSTANCE, ...COUNTS, mean_ms: Type.Integer(), max_ms: Type.Integer() }),
+      { description: 'The 200 with the most calls. By service, and there the slowest first.' },
+    ),
+  ),
+  uncalled: Type.Optional(
+    Type.Object(
+      {
+        services: Type.Array(Type.String()),
+        since: Type.String({
+          format: 'date-time',
+          description: 'Later than asked if the log does not reach that far.',
+        }),
+        complete: Type.Boolean({ description: 'False if calls may be missing, so that these services may be in use.' }),
+      },
+      { description: 'Callable services without a call. Absent with the filter tool, caller or request_id.' },
+    ),
+  ),
   complete: Type.Boolean({ description: 'False if a node had more lines than it reads in 8 s.' }),
   ...MISSING,
 })

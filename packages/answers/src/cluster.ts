@@ -95,6 +95,14 @@ export const ClusterSchema = Type.Object({
   ),
 })
 
+export const AuditGapsSchema = Type.Array(
+  Type.Object({ node_id: Type.String(), name: Type.String(), gone_at: Type.String({ format: 'date-time' }) }),
+  {
+    description:
+      'Full nodes that have left with their chains in the last 90 days. The others have copies only of changes of control.',
+  },
+)
+
 export const AuditReportSchema = Type.Object({
   node_id: Type.String(),
   ok: Type.Boolean({ description: 'True if the chain is intact and a peer confirms its head.' }),
@@ -102,6 +110,13 @@ export const AuditReportSchema = Type.Object({
   length: Type.Integer(),
   oldest: Type.Integer({ description: 'Number of the oldest stored link; earlier ones were pruned.' }),
   first_broken_id: Type.Optional(Type.Integer()),
+  broken_after: Type.Optional(
+    Type.String({
+      format: 'date-time',
+      description: 'When a peer last saw the chain as it was before a restore or a rewrite.',
+    }),
+  ),
+  gaps: Type.Optional(AuditGapsSchema),
   reason: Type.Optional(Type.String()),
   witnesses: Type.Array(Type.String(), { description: 'Nodes that store a signed head of this chain.' }),
 })

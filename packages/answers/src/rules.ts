@@ -11,6 +11,7 @@ export const RuleSchema = Type.Object({
   team: Type.Optional(Type.String({ description: 'Who is allowed: the name of a team, or callers.' })),
   watcher: Type.Optional(Type.Object({ id: Type.String(), name: Type.String() })),
   reason: Type.Optional(Type.String()),
+  unmatched: Type.Optional(Type.Boolean({ description: 'No such service or tool is registered now.' })),
   by: kinds(['admin', 'team']),
   at: Type.String({ format: 'date-time' }),
 })
@@ -22,6 +23,10 @@ export const ServiceRulesSchema = Type.Object({
   only_allowed: Type.Boolean({ description: 'Whatever no rule allows is refused.' }),
   only_watchers: Type.Boolean({ description: 'Only instances of the watchers in its rules get calls.' }),
   waiting: Type.Integer({ description: 'Definitions that wait for approval.' }),
+  unmatched: Type.Optional(Type.String({ description: 'Why the service or tool in the request matches nothing now.' })),
+  unmatched_names: Type.Optional(
+    Type.Array(Type.String(), { description: 'The names of a removal that had no rule.' }),
+  ),
 })
 export type ServiceRulesJson = Static<typeof ServiceRulesSchema>
 
@@ -32,12 +37,19 @@ export const RuleListSchema = Type.Object({
 })
 export type RuleListJson = Static<typeof RuleListSchema>
 
-export const RuleOutcomeSchema = Type.Object({
-  changed: Type.Boolean(),
-  unconfirmed: Type.Array(Type.String(), {
-    description: 'Nodes that have not confirmed the change, and fetch it when they can.',
-  }),
+const unconfirmed = Type.Array(Type.String(), {
+  description: 'Nodes that have not confirmed the change, and fetch it when they can.',
 })
+
+/** How far a change has spread. Nodes of release 0.4 do not say all of it. */
+export const ConfirmationSchema = Type.Object({
+  unconfirmed: Type.Optional(unconfirmed),
+  stored: Type.Optional(Type.Integer({ description: 'Number of the full nodes that have the change on disk.' })),
+  full_nodes: Type.Optional(Type.Integer()),
+})
+export type ConfirmationJson = Static<typeof ConfirmationSchema>
+
+export const RuleOutcomeSchema = Type.Object({ changed: Type.Boolean(), ...ConfirmationSchema.properties, unconfirmed })
 export type RuleOutcomeJson = Static<typeof RuleOutcomeSchema>
 
 const DefinitionSchema = Type.Object({
@@ -47,6 +59,9 @@ const DefinitionSchema = Type.Object({
   /** `added` also if this node lacks the approved definition. */
   change: ToolChangeSchema.properties.change,
   fields: ToolChangeSchema.properties.fields,
+  warnings: Type.Optional(
+    Type.Array(Type.String(), { description: 'The tool resembles a disabled one, or its name imitates another.' }),
+  ),
 })
 export type DefinitionJson = Static<typeof DefinitionSchema>
 

@@ -1,6 +1,7 @@
 /** The calls that entered at this node, by whichever way: their limits, their early end, and their lines in the log. */
+
 import { once } from 'node:events'
-import type { CatalogService } from '@rollcall/core'
+import type { CatalogService, EntityView } from '@rollcall/core'
 import { rateLimited } from '@rollcall/http'
 import {
   CALL_LIMITS,
@@ -17,6 +18,7 @@ import type { CallRecorder, Recording } from './log/recorder.ts'
 import { onToolsOf } from './logins/stand-in.ts'
 import { callerDenial } from './refusals.ts'
 import { ResourceLinks } from './resource-links.ts'
+import { inOrderFor, instancesOf } from './route-call.ts'
 import { onRulesOf } from './rules/policy.ts'
 import type { Dispatcher } from './sending/dispatch.ts'
 import { CallSender } from './sending/sender.ts'
@@ -73,14 +75,25 @@ export class Calls {
     const name = calledTool(message) ?? (method === undefined || UNLOGGED.test(method) ? undefined : method)
     if (name === undefined) return this.#limited(call, service)
     const { id, end } = this.#recorder.begin(call, { service, name })
-    const result = callerDenial(call.caller) ?? (await this.#limited(call, service, id).catch(endWith(end)))
-    end(result.ok ? result.value : result === CANCELED ? 'canceled' : result.code)
+    const served: EntityView[] = []
+    const logged: McpCall = { ...call, callId: id, onServed: (entity) => served.push(entity) }
+    const result = callerDenial(call.caller) ?? (await this.#limited(logged, service).catch(endWith(end)))
+    if (result.ok) end(result.value, undefined, served[0])
+    else end(result === CANCELED ? 'canceled' : result.code, result, served[0])
     return result
   }
 
-  /** For a call that an entrance answers itself. @param named undefined if it names no service. */
-  logRefusal(call: Caller, named: NamedTool | undefined, outcome = 'forbidden'): void {
-    this.#recorder.begin(call, named).end(outcome)
+  /** For a call that names no service, and so gets no line. */
+  countRefusal(call: Caller, outcome: string): void {
+    this.#recorder.begin(call, undefined).end(outcome)
+  }
+
+  /** For a caller who is told that the service does not exist. The log has the true reason. */
+  logConcealed(call: Caller, named: NamedTool): void {
+    const { registry } = this.#host
+    const choices = instancesOf(registry, named.service).map((entity) => ({ entity }))
+    const allowed = inOrderFor(registry, call.caller, named, choices)
+    this.#recorder.begin(call, named).end('forbidden', allowed.ok ? undefined : allowed)
   }
 
   /** Returns false if no such call runs here. */
@@ -95,7 +108,7 @@ export class Calls {
     for (const ending of this.#streams) ending.abort(STOPPING)
   }
 
-  async #limited(call: McpCall, service: CatalogService, callId?: string): Promise<Result<CallOutcome>> {
+  async #limited(call: McpCall, service: CatalogService): Promise<Result<CallOutcome>> {
     const { clock, authenticator, metrics } = this.#host
     const bytes = Buffer.byteLength(call.message?.text ?? '')
     if (bytes > argumentsBytesMax + AROUND_BYTES_MAX) return TOO_LARGE
@@ -106,7 +119,7 @@ export class Calls {
     this.#heldBytes += bytes
     metrics.gauge('tool_calls_open', this.#open.set(call, ending).size)
     try {
-      return await this.#sender.send({ ...call, callId, signal: ending.signal }, service)
+      return await this.#sender.send({ ...call, signal: ending.signal }, service)
     } finally {
       stopTimer()
       stopWatching()

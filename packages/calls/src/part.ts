@@ -1,6 +1,8 @@
+import { isPrivate } from '@rollcall/core'
 import { listenAt, publicUrl, ReadAccess, withPort } from '@rollcall/http'
 import type { Part } from '@rollcall/module'
 import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/protocol'
+import { adminRuleRoutes } from './api/admin-rules.ts'
 import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
 import { connectionRoutes } from './api/connections.ts'
@@ -37,8 +39,9 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const { listen } = host.config.relay
   const at = listen === '' ? undefined : await listenAt('relay.listen', listen, withPort)
   const address = at && addressOf(host, at)
-  const access = new ReadAccess(host.config.access)
+  const access = new ReadAccess(host.registry.cluster)
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
+  forgetNamesWhenClosed(host)
   const gaps = await Gaps.open(host)
   const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
   const dispatcher = new Dispatcher(host.clock, relay)
@@ -64,15 +67,17 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...toolRoutes(tools),
       callRoute(tools),
       ...ownerRoutes(dispatcher),
+      ...adminRuleRoutes,
       ...ruleRoutes(approvals),
       ...approvalRoutes(approvals),
       ...connectionRoutes(new Connections(host, dispatcher, offers)),
-      ...logRoutes(new MergedLog(host, log)),
+      ...logRoutes(new MergedLog(host, log), offers),
       ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],
     ports: {
       calls: {
         stateOf: (entities) => callability.stateOf(entities),
+        goneNodes: () => gaps.list(),
         blocked: () => callability.blocked(),
         awaitingApproval: () => approvals.awaited(),
         passesAtPeers: (service) => passesAtPeers(host, service),
@@ -93,6 +98,18 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       return gaps.stop().then(() => log.stop())
     },
   }
+}
+
+/** Those who read the metrics of a private node need not be allowed to read its services. */
+const forgetNamesWhenClosed = ({ registry, metrics, config }: CallsHost): void => {
+  const { policy } = registry.cluster
+  let wasPrivate = isPrivate(policy.current)
+  policy.subscribe(() => {
+    const hasClosed = !wasPrivate && isPrivate(policy.current)
+    wasPrivate = isPrivate(policy.current)
+    if (hasClosed) metrics.clear('relay_calls_total')
+    if (hasClosed && !config.metrics.serviceNames) metrics.clear('service_calls_total')
+  })
 }
 
 const addressOf = ({ config: { relay, http }, info }: CallsHost, at: HostPort): RelayAddress => {

@@ -88,7 +88,7 @@ export class ToolCalls {
 
   #refuse(call: Caller, failure: Failure): Failure {
     const refusal = callerDenial(call.caller) ?? failure
-    this.#calls.logRefusal(call, undefined, refusal.code)
+    this.#calls.countRefusal(call, refusal.code)
     return refusal
   }
 

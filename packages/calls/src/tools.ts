@@ -84,6 +84,7 @@ export interface FoundTool {
 /** Who calls, and how. */
 export interface Caller extends Viewer {
   readonly address: string
+  readonly requestId: string
   readonly signal: AbortSignal
   readonly trace: Trace | undefined
   /** That of its line in the log. */
@@ -114,4 +115,6 @@ export interface ToolResult extends ResultFacts {
 export interface McpCall extends Caller, Pick<CallEnvelope, 'verb' | 'headers' | 'message'> {
   readonly session: ClientSession | Omit<WindowSession, 'definition'>
   readonly onFrame: OnFrame
+  /** Gets the instance that has answered the request, or may have run it. */
+  readonly onServed?: (entity: EntityView) => void
 }

@@ -3,6 +3,8 @@ import { test } from 'node:test'
 import { rowsOf } from '@rollcall/module'
 import { ManualClock, MemoryStore } from '@rollcall/testkit'
 import { CallLog } from '../src/log/call-log.ts'
+import { MergedLog } from '../src/log/merge.ts'
+import { uncalledJson } from '../src/log/usage.ts'
 
 const CALL = { subject: 'token:1', note: '', address: '', team: '', service: 'ledger' }
 const toolsIn = async (log) => (await log.find({ sinceMs: 0, limit: 10 })).lines.map(({ tool }) => tool)
@@ -37,4 +39,27 @@ test('R11: the log is bounded by size and by age', async () => {
   log.begin({ ...CALL, tool: 'd' })
   await host.clock.advanceAsync(60_000)
   assert.deepEqual(await toolsIn(log), ['d'])
+})
+
+test('services beyond the busiest 200 count as called, and a full log shortens the time without calls', async () => {
+  const [here, there] = [await newHost(), await newHost()]
+  const [own, full] = [await CallLog.open(here), await CallLog.open(there, 300)]
+  for (const log of [own, full]) log.begin({ ...CALL, service: log === own ? 'early' : 'deleted', tool: 'a' })
+  await there.clock.advanceAsync(1_000)
+  const [since, names] = [
+    new Date(there.clock.wallMs()).toISOString(),
+    Array.from({ length: 300 }, (_, at) => `s${at}`),
+  ]
+  for (const service of names) full.begin({ ...CALL, service, tool: 'a' })
+  await there.clock.advanceAsync(60_000)
+  const request = async (_, body) => Buffer.from(JSON.stringify(await full.find(JSON.parse(Buffer.from(body)).find)))
+  const registry = { cluster: { nodeId: 'a' }, vitals: { members: () => ['b'], member: () => undefined } }
+  const merged = new MergedLog({ ...here, registry, info: { name: 'a' }, peers: { request } }, own)
+  const offers = { all: () => [...names, 'Early', 'deleted'].map((name) => ({ service: { name } })) }
+  const filter = { sinceMs: 0, limit: 0 }
+  assert.deepEqual(uncalledJson(offers, filter, await merged.summary(filter, 60_000)), {
+    services: ['deleted'],
+    since,
+    complete: true,
+  })
 })

@@ -59,7 +59,7 @@ export const startServers = async () => {
   const nodes: Awaited<ReturnType<typeof startNode>>[] = []
   const addNode = async (settings: object) => nodes[nodes.push(await startNode(issuer, settings)) - 1]
   after(() => Promise.all([issuer.close(), ...nodes.map(({ stop }) => stop())]))
-  const [node, open] = [await addNode({}), await addNode({ 'access.read': 'open' })]
+  const [node, open] = [await addNode({}), await addNode({ 'access.read': 'everyone' })]
   return { issuer, node, open, addNode, begin: (t: TestContext, { url } = node) => begin(t, issuer, url) }
 }
 

@@ -14,7 +14,9 @@ import type {
   ConnectionListJson,
   RestartJson,
   RuleOutcomeJson,
+  RulesAppliedJson,
   ServiceRulesJson,
+  WantedRulesJson,
 } from '@rollcall/answers'
 import {
   base64,
@@ -25,6 +27,7 @@ import {
   formatKey,
   formatSignature,
   type JsonObject,
+  LIMITS,
   type OperationKind,
   type OperationSigner,
   objectAt,
@@ -386,6 +389,12 @@ export class RollcallClient {
     return this.#change('POST', '/v1/rules', change, token)
   }
 
+  /** Compares the rules of admins with a list, and makes them equal unless `check` is set. Needs an admin or the cluster key. */
+  async applyRules(wanted: WantedRulesJson): Promise<RulesAppliedJson> {
+    const request = { body: JSON.stringify(wanted), hasContents: true }
+    return (await this.#send({ method: 'PUT', path: '/v1/rules/admins', ...request })) as unknown as RulesAppliedJson
+  }
+
   /** Ends the sessions and processes of a callable service after their running calls. Needs a token of its team or an admin. */
   async restartService(service: string, token: string): Promise<RestartJson> {
     // The node waits this long for the watchers.
@@ -399,7 +408,7 @@ export class RollcallClient {
   }
 
   /** Turning approval on also approves the definitions that run now. */
-  requireApproval(required: boolean, adminToken: string): Promise<ApprovedJson> {
+  requireApproval(required: boolean, adminToken?: string): Promise<ApprovedJson> {
     return this.#change('PUT', '/v1/approvals/required', { required }, adminToken)
   }
 
@@ -450,7 +459,9 @@ export class RollcallClient {
   /** Sends an operator decision, signed with the cluster key, to any node. */
   async decide(decision: Uint8Array, options: CallOptions = {}): Promise<JsonObject> {
     const body = JSON.stringify({ decision: base64(decision) })
-    return this.#send({ method: 'POST', path: '/v1/cluster/decisions', body, ...options })
+    // The node waits this long for its peers. Only a policy can exceed the usual limit of a body.
+    const request = { body, waitMs: 2_000, hasContents: body.length > LIMITS.bodyBytesMax }
+    return this.#send({ method: 'POST', path: '/v1/cluster/decisions', ...request, ...options })
   }
 
   /**

@@ -1,6 +1,7 @@
 import { ANONYMOUS } from '@rollcall/core'
 import { inView, listenAt, ReadAccess } from '@rollcall/http'
 import type { Host, Part } from '@rollcall/module'
+import type { Failure } from '@rollcall/protocol'
 import { ardRoutes } from './ard/routes.ts'
 import { consulAgentRoutes } from './consul/agent.ts'
 import { BlockingQueries } from './consul/blocking-queries.ts'
@@ -52,17 +53,25 @@ export const createPart = async (host: DiscoveryHost): Promise<Part> => {
 }
 
 const openDns = async (host: DiscoveryHost, instances: InstanceIndex): Promise<DnsServer> => {
-  const { config, log } = host
+  const { config, log, registry } = host
   const domain = domainOf(config.node.registryHost)
-  const access = new ReadAccess(config.access)
-  const mayAsk = (address: string): boolean => access.denial(ANONYMOUS, address, 'dns') === undefined
+  const access = new ReadAccess(registry.cluster)
+  const denialOf = (address: string): Failure | undefined => access.denial(ANONYMOUS, address, 'dns')
   const server = await listenAt('dns.listen', config.dns.listen, async (at) => {
-    const started = await startDns({ ...host, ...at, domain, instances, mayAsk })
+    const started = await startDns({ ...host, ...at, domain, instances, denialOf })
     log.info(`DNS server started: ${at.host}:${started.port}, zone ${domain}`)
     return started
   })
-  const { read, openNetworks, openViews } = config.access
-  if (read === 'token' && (openNetworks.length === 0 || !openViews.includes('dns')))
-    log.warn('DNS refuses every query, because it has no tokens; set access.open_networks and access.open_views')
+  const { policy } = registry.cluster
+  const warnIfClosed = (): void => {
+    if (
+      policy.current.readLimits.some(
+        ({ openNetworks, openViews }) => openNetworks.length === 0 || !openViews.includes('dns'),
+      )
+    )
+      log.warn('DNS refuses every query, because it has no tokens; set access.open_networks and access.open_views')
+  }
+  warnIfClosed()
+  policy.subscribe(warnIfClosed)
   return server
 }

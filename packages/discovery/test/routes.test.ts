@@ -32,6 +32,7 @@ test('routes for operators need their token, and edge nodes answer them themselv
   const guarded = gateway.routes.filter(({ access }) => ['admin', 'token', 'team'].includes(access))
   assert.deepEqual(guarded.map(({ id }) => id).sort(), [
     'addPeer',
+    'applyAdminRules',
     'approveDefinitions',
     'approveDeveloper',
     'changeRules',
@@ -41,6 +42,8 @@ test('routes for operators need their token, and edge nodes answer them themselv
     'endLogins',
     'forgetNode',
     'getMetrics',
+    'getPolicy',
+    'listAdminRules',
     'listTokens',
     'muteService',
     'requireApproval',

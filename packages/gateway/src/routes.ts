@@ -16,6 +16,7 @@ import { healthRoutes } from './api/health.ts'
 import { historyRoutes } from './api/history.ts'
 import { jwksRoutes } from './api/jwks.ts'
 import { namesRoutes } from './api/names.ts'
+import { policyRoute } from './api/policy.ts'
 import { searchRoutes } from './api/search.ts'
 import { serviceRoutes } from './api/services.ts'
 import { socketRoutes } from './api/sockets.ts'
@@ -57,6 +58,7 @@ export const gatewayRoutes = ({ init, shared, feeds, unread, allRoutes }: Routes
   ...networkRoutes,
   ...peersRoutes(init),
   ...decisionsRoutes,
+  policyRoute,
   ...tokenRoutes,
   ...teamRoutes,
   ...identityProofRoutes(init),

@@ -73,6 +73,7 @@ test('A1 verifications share one run for nine times its duration, and the result
       reason: 'it was changed',
       witnesses: [],
       first_broken_id: 4,
+      gaps: [],
     })
   }
   registry.onVerify = async () => ({ result: 'ok', length: 9, oldest: 1, witnesses: [OTHER_NODE] })

@@ -24,7 +24,6 @@ export interface ContextInit {
   readonly verifier: Verifier
   readonly info: NodeInfo
   readonly authenticator: Authenticator
-  /** Absent without an OpenID Connect issuer. */
   readonly login?: Login | undefined
 }
 
@@ -77,7 +76,7 @@ export const makeContext = (init: ContextInit, isStopping: () => boolean): HttpC
     writesPerKey: buckets(settings.limits.registrationsPerKeyPerMinute),
     registrationsPerDay: buckets(settings.limits.registrationsPerAddressPerDay, DAY_MS),
   }
-  const readAccess = new ReadAccess(settings.access)
+  const readAccess = new ReadAccess(registry.cluster)
   return {
     registry,
     settings,

@@ -6,7 +6,7 @@
 export { Authenticator, isUnknownToken, type TokenSource, UNKNOWN_TOKEN } from './access/authenticator.ts'
 export { challengeOf } from './access/challenge.ts'
 export { SUBJECT_CHARS_MAX, statementWriter } from './access/forwarded-caller.ts'
-export { readDenial, routeDenial } from './access/gate.ts'
+export { readDenial, routeDenial, watchAccess } from './access/gate.ts'
 export { type Dialed, type Login, type RelayResource, servicePathOf } from './access/login.ts'
 export { ReadAccess, scopeDenial } from './access/read-access.ts'
 export { addressOf, isLoopbackAddress, isLoopbackHost, limitKeyOf } from './address.ts'

@@ -34,6 +34,9 @@ const CACHE_CHARS_MAX = 16 * 1024 * 1024
 /** Handles change their holders, so the teams of a token are looked up again after this time. */
 const MAPPING_MS = 5_000
 
+/** A JSON object in base64url, and further parts. */
+export const isWebToken = (token: string): boolean => token.startsWith('ey') && token.includes('.')
+
 export class IssuedTokens implements TokenSource {
   readonly #init: IssuedTokensInit
   /** By the hash of the token. */
@@ -46,8 +49,7 @@ export class IssuedTokens implements TokenSource {
 
   check(token: string): Checked | undefined {
     if (isOfGoogle(token)) return invalid(GOOGLE_OPAQUE)
-    // A JSON object in base64url, and further parts.
-    if (!token.startsWith('ey') || !token.includes('.')) return undefined
+    if (!isWebToken(token)) return undefined
     const key = hash('sha256', token, 'base64')
     const known = this.#known.get(key)
     return known !== undefined && known.keys === known.issuer.keys ? this.#resultOf(known) : this.#verify(token, key)

@@ -11,7 +11,8 @@ const RETRY_MS = 10_000
 const TIMEOUT_MS = 5_000
 
 export class Issuer {
-  readonly settings: IssuerSettings
+  /** Only its audiences ever change. */
+  settings: IssuerSettings
   readonly #clock: Clock
   readonly #log: Log
   #keys: { readonly text: string; readonly find: JWTVerifyGetKey } | undefined

@@ -1,8 +1,8 @@
 import type { Login } from '@rollcall/http'
 import type { Host, Part } from '@rollcall/module'
-import { type Holders, remoteHolders } from './holders.ts'
-import { IssuedTokens } from './issued-tokens.ts'
-import { Issuer } from './issuer.ts'
+import { fail } from '@rollcall/protocol'
+import { type ActiveLogin, CurrentLogin } from './current-login.ts'
+import { isWebToken } from './issued-tokens.ts'
 import { refusalRoute } from './refusals.ts'
 import {
   acceptedAudiences,
@@ -16,39 +16,45 @@ import {
 import { loginRoutes, metadataJson, type Provider } from './routes.ts'
 import type { LOGIN_SETTINGS } from './settings.ts'
 
-/** Begins to load the keys of the issuers, and does not wait for them. */
+const UNSURE = fail('node_not_ready', 'cannot check the login: this node has not yet synced with the cluster')
+
 export const createPart = (host: Host<typeof LOGIN_SETTINGS>): Part => {
-  const { registry, fullNodeUrls, clock, log } = host
-  const settings = host.config.access
-  const issuers = settings.issuers.map((own) => new Issuer(own, { clock, log }))
-  const [issuer] = issuers
-  if (issuer === undefined) return { routes: [...loginRoutes(undefined), refusalRoute([])] }
-  const holders: Holders =
-    fullNodeUrls === undefined
-      ? { get: (handle) => registry.names.holderOf(handle)?.id }
-      : remoteHolders({ ...host, fullNodeUrls })
-  const audiences = settings.issuers.flatMap((one) => acceptedAudiences(one.audiences))
-  const listed = (name: string): string | undefined => audiences.find((one) => withoutSlash(one) === withoutSlash(name))
-  // The relay is created after this part.
-  const relayUrl = (): string | undefined => host.ports.relay?.address.url
-  const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders, rules: registry.rules, clock, relayUrl })
+  const current = new CurrentLogin(host)
+  const withLogin = <T>(use: (active: ActiveLogin) => T): T | undefined => {
+    const active = current.get()
+    return active && use(active)
+  }
+  const audiences = (): readonly string[] =>
+    current.get()?.settings.issuers.flatMap((one) => acceptedAudiences(one.audiences)) ?? []
+  const listed = (name: string): string | undefined =>
+    audiences().find((one) => withoutSlash(one) === withoutSlash(name))
   const login: Login = {
-    tokens,
-    describeClaims: (principal) => tokens.describe(principal),
+    tokens: {
+      check: (token) =>
+        host.registry.cluster.policy.certainty !== 'sure' && isWebToken(token)
+          ? UNSURE
+          : current.get()?.tokens.check(token),
+    },
+    hasIssuer: () => current.get() !== undefined,
+    describeClaims: (principal) => current.get()?.tokens.describe(principal),
     isAudience: (name) =>
-      listed(name) !== undefined || isServiceAudience(name, audiences) || isRelayAudience(name, audiences, relayUrl()),
-    relayResource: (origin) => ({
-      metadata: metadataJson({ settings, issuer }, listed(origin) ?? origin),
-      challengeParameters: parametersFor(settings, origin + METADATA_PATH),
-    }),
-    challengeParameters: (dialed) => loginParameters(settings, dialed),
-    tokenEndpointSource: () => tokenEndpointSource({ settings, issuer }),
+      listed(name) !== undefined ||
+      isServiceAudience(name, audiences()) ||
+      isRelayAudience(name, audiences(), host.ports.relay?.address.url),
+    relayResource: (origin) =>
+      withLogin((active) => ({
+        metadata: metadataJson(active, listed(origin) ?? origin),
+        challengeParameters: parametersFor(active.settings, origin + METADATA_PATH),
+      })),
+    challengeParameters: (dialed) => withLogin(({ settings }) => loginParameters(settings, dialed)),
+    tokenEndpointSource: () => withLogin(tokenEndpointSource),
   }
-  const stop = (): void => {
-    for (const one of issuers) one.stop()
+  const issuers = (): readonly string[] => current.get()?.settings.issuers.map(({ issuer }) => issuer) ?? []
+  return {
+    routes: [...loginRoutes(() => current.get()), refusalRoute(issuers)],
+    ports: { login },
+    stop: () => current.stop(),
   }
-  const routes = [...loginRoutes({ settings, issuer }), refusalRoute(settings.issuers.map((one) => one.issuer))]
-  return { routes, ports: { login }, stop }
 }
 
 const tokenEndpointSource = ({ settings, issuer }: Provider): string | undefined => {

@@ -18,7 +18,7 @@ export const refusalOf = (rules: RuleBook, subject: string, { claims }: Verified
   return 1_000 * beganAt <= rule.timeMs ? ENDED : undefined
 }
 
-export const refusalRoute = (issuers: readonly string[]): Route =>
+export const refusalRoute = (issuersNow: () => readonly string[]): Route =>
   route({
     id: 'endLogins',
     endpoint: 'POST /v1/login/refusals',
@@ -33,7 +33,7 @@ export const refusalRoute = (issuers: readonly string[]): Route =>
       responses: { 200: RuleOutcomeSchema },
     },
     handler: (call) => {
-      const { subject } = call.body
+      const [{ subject }, issuers] = [call.body, issuersNow()]
       if (!issuers.some((issuer) => subject.startsWith(`${issuer}#`) && subject !== `${issuer}#`))
         return fail(
           'validation_failed',
@@ -41,7 +41,7 @@ export const refusalRoute = (issuers: readonly string[]): Route =>
         )
       const plan = {
         drafts: [{ ...logoutKeyOf(subject), isOn: true }],
-        deed: { action: 'end_logins', subject: 'login', detail: subject },
+        deeds: [{ action: 'end_logins', subject: 'login', detail: subject }],
       }
       return changeRules(call, () => changerDenial(call.context.registry, call.request.principal) ?? ok(plan))
     },

@@ -31,12 +31,17 @@ const issuerProblem = (own: Access['issuers'][number], { issuers, grants }: Acce
   const { issuer, keysUrl, keysFile } = own
   if (issuers.find((other) => other.issuer === issuer) !== own) return `${quoteText(issuer)} is listed twice`
   if (keysUrl !== '' && keysFile !== '') return 'set keys_url or keys_file, not both'
-  if (keysFile === '' && !isProtected(keysUrl || issuer))
+  if (!hasSafeKeys(own))
     return `${keysUrl === '' ? 'issuer' : 'keys_url'} must be an https:// URL without a password, or http:// on this machine; otherwise set keys_file`
-  if (!grants.some((grant) => grant.issuer === issuer || grant.issuer === ''))
+  // Under a policy, a node lists an issuer only to name its files.
+  const namesFiles = keysFile + own.caFile + own.tokenFile !== ''
+  if (!namesFiles && !grants.some((grant) => grant.issuer === issuer || grant.issuer === ''))
     return `no entry of access.grants is for ${quoteText(issuer)}, so its tokens would allow nothing`
   return undefined
 }
+
+export const hasSafeKeys = ({ issuer, keysUrl, keysFile }: Access['issuers'][number]): boolean =>
+  keysFile !== '' || isProtected(keysUrl || issuer)
 
 /** Whoever can change the keys on their way can make tokens. */
 const isProtected = (text: string): boolean => {

@@ -2,7 +2,7 @@
 import type { Principal, Registry } from '@rollcall/core'
 import { isoTime, readDenial, servicePathOf } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
-import { ok } from '@rollcall/protocol'
+import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { holdersRoute } from './holders.ts'
 import type { Issuer } from './issuer.ts'
@@ -47,7 +47,7 @@ const LoginSchema = Type.Object({
   ),
 })
 
-export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
+export const loginRoutes = (providerNow: () => Provider | undefined): readonly Route[] => [
   route({
     id: 'getLogin',
     endpoint: 'GET /v1/login',
@@ -59,8 +59,10 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
     handler: ({ context, request, request: { principal } }) => {
       // The token may well be valid, so the dashboard must not forget it.
       if (principal.rejection?.code === 'node_not_ready') return principal.rejection
+      const [login, denial] = [providerNow(), readDenial(context, request)]
+      if (denial?.code === 'node_not_ready') return denial
       return ok({
-        may_read: readDenial(context, request) === undefined,
+        may_read: denial === undefined,
         caller: principal.id === 'holder' ? callerJson(principal, context.registry) : undefined,
         rejection: principal.rejection?.message,
         provider: login && providerJson(login),
@@ -76,11 +78,12 @@ export const loginRoutes = (login: Provider | undefined): readonly Route[] => [
       cost: 'read',
       served: 'local',
       docs: 'unlisted',
-      disabled: login === undefined ? 'this node has no issuer; see access.issuers' : undefined,
       handler: ({ context: { info, settings }, request: { headers, params } }) => {
+        const login = providerNow()
+        if (login === undefined) return fail('not_found', 'this node has no issuer; see access.issuers')
         const own = path.includes(':') ? servicePathOf(params) : path
         const dialed = { headers, nodeUrl: info.url, path: own, trustProxy: settings.http.trustProxy }
-        return ok(login && metadataJson(login, resourceOf(login.settings, dialed)))
+        return ok(metadataJson(login, resourceOf(login.settings, dialed)))
       },
     }),
   ),

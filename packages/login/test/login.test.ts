@@ -249,7 +249,9 @@ test('grants add up, and one whose teams are unknown does not allow registration
     teams: [PAYMENTS, OTHER],
     registersUnder: [PAYMENTS],
   })
-  const context = { settings: { registration: { policy: 'token' } } } as GatewayContext
+  const context = {
+    registry: { cluster: { policy: { current: { registration: { needsToken: true } } } } },
+  } as GatewayContext
   const bot = holder({
     subject: 'a',
     ...(rightsOf({ sub: 'a', groups: ['payments', 'bots'] }, grants, teamOf) ?? assert.fail()),

@@ -10,8 +10,10 @@ const OPEN_TIMEOUT_MS = 5_000
 /** Its users bound the bytes under way. A peer that sends more than `readAheadBytes` unread loses the stream. */
 export class ByteStreams {
   readonly #node: MeshNode
+  readonly #serves: (peer: NodeId) => boolean
 
-  constructor(node: MeshNode) {
+  constructor(node: MeshNode, serves: (peer: NodeId) => boolean) {
+    this.#serves = serves
     this.#node = node
   }
 
@@ -19,7 +21,7 @@ export class ByteStreams {
   accept(protocol: string, readAheadBytes: number, onStream: (stream: Duplex, peer: NodeId) => void): Promise<void> {
     return this.#node.handle(protocol, (stream, { remotePeer }) => {
       const peer = parseNodeId(remotePeer.toString())
-      if (peer === undefined) stream.abort(new Error('the remote peer id is not a node id'))
+      if (peer === undefined || !this.#serves(peer)) stream.abort(new Error('this node does not serve the peer'))
       else onStream(toDuplex(stream, readAheadBytes), peer)
     })
   }
@@ -27,7 +29,7 @@ export class ByteStreams {
   /** Never dials. Resolves with undefined if the peer accepts no streams. Rejects if it is unreachable. */
   async open(peer: NodeId, protocol: string, readAheadBytes: number): Promise<Duplex | undefined> {
     const connection = connectionsTo(this.#node, peer).at(-1)
-    if (connection === undefined) throw new Error(`no connection to ${peer}`)
+    if (connection === undefined || !this.#serves(peer)) throw new Error(`no connection to ${peer}`)
     try {
       const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(OPEN_TIMEOUT_MS) })
       return toDuplex(stream, readAheadBytes)

@@ -101,6 +101,18 @@ export class Gossip {
     this.#open = true
   }
 
+  /**
+   * Holds messages back from all other peers. A low score would do that too, but gossipsub caches scores, and would shun a new member
+   * for a minute. This relies on internals, and throws if those change.
+   */
+  sendOnlyTo(serves: (peer: NodeId) => boolean): void {
+    const send: unknown = Reflect.get(this.#pubsub, 'sendRpc')
+    if (typeof send !== 'function') throw new Error('unsupported gossipsub version: sendRpc not found')
+    Reflect.set(this.#pubsub, 'sendRpc', (peer: NodeId, rpc: object): unknown =>
+      send.call(this.#pubsub, peer, serves(peer) ? rpc : { ...rpc, messages: [] }),
+    )
+  }
+
   close(): void {
     this.#open = false
   }

@@ -1,15 +1,16 @@
 import './shims.ts'
 import type { Connection } from '@libp2p/interface'
-import type {
-  AddressProblem,
-  Clock,
-  Log,
-  Mesh,
-  MeshHandlers,
-  MeshProtocol,
-  Metrics,
-  RequestOptions,
-  Topic,
+import {
+  type AddressProblem,
+  type Clock,
+  type Log,
+  type Mesh,
+  MeshError,
+  type MeshHandlers,
+  type MeshProtocol,
+  type Metrics,
+  type RequestOptions,
+  type Topic,
 } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import { parseAddress } from './addresses.ts'
@@ -56,12 +57,13 @@ export class LibP2pMesh implements Mesh {
   #stopping: Promise<void> | undefined
   #monitor: BroadcastMonitor | undefined
   #server: RequestServer | undefined
+  #serves: (peer: NodeId) => boolean = () => true
   #cancelTick: () => void = () => undefined
 
   constructor(parts: MeshParts) {
     this.nodeId = parts.nodeId
     this.#parts = parts
-    this.streams = new ByteStreams(parts.node)
+    this.streams = new ByteStreams(parts.node, (peer) => this.#serves(peer))
     this.#gossip = new Gossip(parts.node.services.pubsub, parts)
     this.#client = new RequestClient({ ...parts, connectionTo: (peer) => connectionsTo(parts.node, peer).at(-1) })
   }
@@ -79,7 +81,12 @@ export class LibP2pMesh implements Mesh {
   }
 
   request(peer: NodeId, protocol: MeshProtocol, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    return this.#client.request(peer, protocol, body, options)
+    return this.#refusal(peer, protocol) ?? this.#client.request(peer, protocol, body, options)
+  }
+
+  #refusal(peer: NodeId, protocol: MeshProtocol): Promise<never> | undefined {
+    if (protocol === '/rollcall/report/1' || this.#serves(peer)) return undefined
+    return Promise.reject(new MeshError('unreachable', `${peer} is not known to follow the policy of the cluster`))
   }
 
   connectedPeers(): readonly NodeId[] {
@@ -125,7 +132,12 @@ export class LibP2pMesh implements Mesh {
   async #start(handlers: MeshHandlers): Promise<void> {
     const { node, dialer, log, admission } = this.#parts
     admission.open(handlers.admits.bind(handlers))
-    const server = new RequestServer({ ...this.#parts, onRequest: handlers.onRequest.bind(handlers) })
+    this.#serves = (peer) => handlers.serves?.(peer) ?? true
+    this.#gossip.sendOnlyTo(this.#serves)
+    const server = new RequestServer({
+      ...this.#parts,
+      onRequest: (protocol, body, from) => this.#refusal(from, protocol) ?? handlers.onRequest(protocol, body, from),
+    })
     this.#server = server
     this.#monitor = new BroadcastMonitor({
       clock: this.#parts.clock,

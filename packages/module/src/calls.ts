@@ -3,6 +3,8 @@ import type { CatalogService, EntityView } from '@rollcall/core'
 import type { ServiceId } from '@rollcall/protocol'
 
 export interface CallsPort {
+  /** Returns the full nodes that have left the cluster with their logs, the latest first. */
+  goneNodes(): readonly { readonly nodeId: string; readonly name: string; readonly goneMs: number }[]
   /** Takes the entities of one service. Returns undefined if its team offers none of them. */
   stateOf(entities: readonly EntityView[]): CallState | undefined
   /** Returns the services that have a healthy instance, but to which no call passes. */

@@ -24,13 +24,13 @@ export interface Module<
   /** Protocol of `peers.open` and `peers.accept`. */
   readonly streamProtocol?: string
   /** Runs before the API listens, also on a node whose settings switch the module off. */
-  create(host: Host<Settings, Own>): Promise<Part>
+  create(host: Host<Settings, Own>): Promise<Part<Settings>>
 }
 
 export type ModuleMetrics = Readonly<Record<string, MetricSpec & { readonly kind: 'counter' | 'gauge' }>>
 
 /** A module in one node. */
-export interface Part {
+export interface Part<Settings extends readonly Setting[] = readonly Setting[]> {
   readonly routes: readonly Route[]
   /** What it offers to the API and to other modules. */
   readonly ports?: Partial<Ports>
@@ -40,6 +40,8 @@ export interface Part {
   answer?(body: Uint8Array, from: NodeId): Promise<Uint8Array> | Uint8Array | undefined
   /** Runs once the API listens. @param indexed resolves when the registry can list and search. */
   start?(indexed: () => Promise<void>): void | Promise<void>
+  /** Runs after the settings file has changed, never twice at a time. `host.config` keeps the values of the start. */
+  reconfigure?(config: NodeConfig & ConfigOf<Settings>): Promise<void>
   /** Runs at a stop while the API still serves, to move clients to other nodes. */
   drain?(): void | Promise<void>
   /** Runs once the API rejects new requests. Ends those that wait, because they would delay the stop. */

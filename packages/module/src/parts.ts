@@ -76,6 +76,10 @@ export class Parts {
     }
   }
 
+  async reconfigure(config: PartsInit['config']): Promise<void> {
+    for (const part of this.#parts.values()) await part.reconfigure?.(config)
+  }
+
   answer(protocol: ModuleProtocol, body: Uint8Array, from: NodeId): Promise<Uint8Array> | Uint8Array | undefined {
     for (const [{ requestProtocol }, part] of this.#parts)
       if (requestProtocol === protocol) return part.answer?.(body, from)

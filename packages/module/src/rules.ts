@@ -1,6 +1,6 @@
 /** What all routes that change rules share (Q6). */
-import type { RuleOutcomeJson } from '@rollcall/answers'
-import { allows, type Principal, type Registry, type RulePlan, writesFor } from '@rollcall/core'
+import type { ConfirmationJson, RuleOutcomeJson } from '@rollcall/answers'
+import { type Confirmation, isOperator, type Principal, type Registry, type RulePlan, writesFor } from '@rollcall/core'
 import { loggedCaller, mapResult, requestContext } from '@rollcall/http'
 import { type Failure, fail, type Result } from '@rollcall/protocol'
 import type { Call } from './route.ts'
@@ -13,7 +13,7 @@ const LOCAL_TOKEN = fail(
 /** @param team undefined for what only an admin may change. */
 export const changerDenial = ({ cluster }: Registry, caller: Principal, team?: string): Failure | undefined => {
   if (caller.isLocal) return LOCAL_TOKEN
-  if (allows(caller, 'admin') || cluster.teams.list().some(({ id, name }) => name === team && writesFor(caller, id)))
+  if (isOperator(caller) || cluster.teams.list().some(({ id, name }) => name === team && writesFor(caller, id)))
     return undefined
   return fail('forbidden', `the token lacks the scope admin${team ? `, and is not one of the team ${team}` : ''}`, {
     scope: 'admin',
@@ -26,7 +26,13 @@ export const changeRules = async (
   { context: { registry, log }, request }: Pick<Call, 'context' | 'request'>,
   plan: () => Result<RulePlan>,
 ): Promise<Result<RuleOutcomeJson>> =>
-  mapResult(await registry.rules.change(plan, requestContext(request)), ({ deed, unconfirmed }) => {
-    if (deed !== undefined) log.info('rules changed', { ...loggedCaller(request), ...deed })
-    return { changed: deed !== undefined, unconfirmed: [...unconfirmed] }
+  mapResult(await registry.rules.change(plan, requestContext(request)), ({ deeds, ...confirmation }) => {
+    for (const deed of deeds) log.info('rules changed', { ...loggedCaller(request), ...deed })
+    return { changed: deeds.length > 0, ...confirmationJson(confirmation) }
   })
+
+export const confirmationJson = ({ unconfirmed, stored, fullNodes }: Confirmation): Required<ConfirmationJson> => ({
+  unconfirmed: [...unconfirmed],
+  stored,
+  full_nodes: fullNodes,
+})

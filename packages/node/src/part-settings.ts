@@ -1,6 +1,7 @@
 /** Converts the configuration into the settings of the runtime and the mesh. */
 import { getHeapStatistics } from 'node:v8'
 import type { MeshInit } from '@rollcall/mesh-libp2p'
+import { policySettingsOf } from '@rollcall/protocol'
 import type { RuntimeSettings } from '@rollcall/runtime'
 import { VERSION } from '@rollcall/settings'
 import type { Config } from './config/index.ts'
@@ -36,8 +37,10 @@ export const runtimeSettings = (
     registryHost: config.node.registryHost,
     version: VERSION,
     joins: of.joins,
-    isPrivate: config.access.read === 'token',
-    isOpenToAll: config.registration.policy === 'open',
+    own: {
+      settings: policySettingsOf(config),
+      keysInFiles: config.access.issuers.flatMap(({ issuer, keysFile }) => (keysFile === '' ? [] : issuer)),
+    },
     intervalMs: heartbeat.intervalSeconds * MS,
     thresholdMs,
     skewMs: heartbeat.maxClockSkewSeconds * MS,

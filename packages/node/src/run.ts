@@ -3,6 +3,7 @@ import { withoutQuotes } from '@rollcall/identity/node'
 import { maskControls, type Result } from '@rollcall/protocol'
 import { type Environment, loadConfig, type NodeOptions } from './config/index.ts'
 import { type Invitation, parseInvitation } from './membership/index.ts'
+import { SettingsFile } from './settings-file.ts'
 import { type RunningNode, startNode } from './start.ts'
 import { StartError } from './start-error.ts'
 
@@ -43,8 +44,10 @@ export const runNode = async (options: NodeOptions): Promise<number> => {
     return FAILED
   }
   const stopWatching = exitOnUnhandledErrors(node)
+  const stopPolling = new SettingsFile(node, loaded, () => loadConfig(options, process.env)).poll()
   const signal = await signals.signal
   node.log.info(`received ${signal}; stopping (repeat to stop immediately)`)
+  await stopPolling()
   const isClean = await node.stop()
   stopWatching()
   signals.cancel()

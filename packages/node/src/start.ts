@@ -11,7 +11,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Log, Registry, Store } from '@rollcall/core'
 import { backupHeader, createStore, encodeBackup, KEY_FILE } from '@rollcall/data'
-import { createGateway, type Gateway } from '@rollcall/gateway'
+import { auditRecordJson, createGateway, type Gateway } from '@rollcall/gateway'
 import { Authenticator, listenAt, publicUrl, type TokenSource, withPort } from '@rollcall/http'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import { Parts } from '@rollcall/module'
@@ -53,6 +53,8 @@ export interface RunningNode {
   readonly meshAddresses: readonly string[]
   readonly routes: Gateway['routes']
   readonly log: Log
+  /** Applies the settings that need no restart. */
+  reconfigure(config: Config): Promise<void>
   /** Drains and stops the node in the order above. Resolves with false if any part failed to close. Safe to repeat. */
   stop(): Promise<boolean>
 }
@@ -143,6 +145,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     ...(await searchFiles),
     answerModule: (protocol, body, from) => parts.answer(protocol, body, from),
     relayAddress: () => parts.ports.relay?.address,
+    printLink: (link) => log.record('audit', { audit: auditRecordJson(link) }),
     onFault: throwUnhandled,
   })
   created(runtime)
@@ -169,6 +172,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     authenticator: new Authenticator({ sources, clock }),
     fullNodeUrls: config.node.mode === 'edge' ? () => runtime.fullNodeUrls() : undefined,
   }
+  registry.cluster.policy.subscribe(() => host.authenticator.onGrantsChanged())
   const atStop = stack.push.bind(stack)
   const gateway = createGateway({
     ...host,
@@ -196,7 +200,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     runtime.drain()
     return stack.closeAll()
   })
-  return { registry, url, http, meshAddresses: mesh.addresses(), routes: gateway.routes, log, stop }
+  const reconfigure = parts.reconfigure.bind(parts)
+  return { registry, url, http, meshAddresses: mesh.addresses(), routes: gateway.routes, log, reconfigure, stop }
 }
 
 /** Returns the files that searches need. An edge node does not search (F3). */

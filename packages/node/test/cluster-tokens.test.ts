@@ -146,7 +146,7 @@ test('P4, S4d: a restarted edge node accepts no token, and vouches for none, unt
 
 test('Q7, S4d: a restarted edge node waits for the logins that were ended while it was down', async (t) => {
   const key = logoutKeyOf('https://login.example#7')
-  const plan = ok({ drafts: [{ ...key, isOn: true }], deed: { action: 'end_logins', subject: 'login' } })
+  const plan = ok({ drafts: [{ ...key, isOn: true }], deeds: [{ action: 'end_logins', subject: 'login' }] })
   const change = async (cluster) =>
     assert.ok((await cluster.until(cluster.node(0).registry.rules.change(() => plan, {}))).ok)
   const { edge, heal, isReadyFor } = await afterMissing(t, change, '/rollcall/rules/1')

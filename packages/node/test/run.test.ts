@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
+import { dirname } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { NodeOptions } from '@rollcall/node'
-import { newFolder, optionsIn, removeFolders, until } from './node-kit.ts'
+import { newFolder, optionsIn, readJson, removeFolders, until } from './node-kit.ts'
 
 const children: ChildProcess[] = []
 after(() => {
@@ -44,6 +46,27 @@ describe('a node as a process', () => {
       assert.equal(written.err, '')
     })
   }
+
+  test('it gains and loses alert receivers with its settings file', async () => {
+    const config = `${newFolder()}.toml`
+    mkdirSync(dirname(config), { recursive: true })
+    writeFileSync(config, '')
+    const { child, written, ended } = run({ ...optionsIn(newFolder()), config, set: ['log.level=info'] })
+    const url = await started(written)
+    for (const [text, count] of [
+      [`webhook_url = "${url}/hook"`, 1],
+      ['', 0],
+    ]) {
+      writeFileSync(config, `[alerts]\n${text}`)
+      await until(
+        `${count} receivers`,
+        async () => (await readJson(`${url}/v1/alerts`)).receivers.length === count || undefined,
+      )
+    }
+    child.kill('SIGTERM')
+    assert.deepEqual(await ended, { code: 0, signal: null })
+    assert.doesNotMatch(written.out, /need a restart/)
+  })
 
   test('a second signal ends it immediately', async () => {
     const { child, written, ended } = run({ ...optionsIn(newFolder()), set: ['log.level=info'] })

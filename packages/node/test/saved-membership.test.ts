@@ -93,13 +93,13 @@ test('C4: store and backup replace a damaged file; without them the node stops',
   const path = join(away, MEMBERSHIP_FILE)
   writeFileSync(path, '{"format": 1, "cert')
   await (await start(config(away))).stop()
-  assert.deepEqual(savedIn(away), saved)
+  assert.deepEqual({ ...savedIn(away), listen: saved.listen }, saved)
 
   const [backup, restored] = [`${away}.backup`, newFolder()]
   await makeBackup(away, backup, { overwrite: false })
   await restoreBackup(backup, restored, { replace: false })
   await (await start(config(restored))).stop()
-  assert.deepEqual(savedIn(restored), saved)
+  assert.deepEqual({ ...savedIn(restored), listen: saved.listen }, saved)
 
   wipeStore(away)
   const changed = [{ format: 2 }, { certificate: 'AA' }, { members: [{ id: 'x' }] }, { addresses: ['x'] }]

@@ -7,6 +7,7 @@
  * - `ban` also rejects everything they sign later, until `unban`.
  * - `grant` creates a token of the cluster, and `revoke` ends it (P4). They have no subjects.
  * - `manage` makes a developer a managed team, whose key counts only together with a token (P6). It has no subjects.
+ * - `policy` sets who may enter, at all nodes (P7). It has no subjects.
  */
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
@@ -15,12 +16,13 @@ import { type Grant, grantLayout, readGrant, TOKEN_ID_CHARS } from './grant.ts'
 import { type DeveloperId, type EntityId, type NodeId, parseDeveloperId, parseEntryId, parseNodeId } from './ids.ts'
 import { SIGNATURE_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
+import { POLICY_LIMITS, type PolicyContent } from './policy.ts'
 import { fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 import { base16 } from './text.ts'
 
-export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke', 'manage'] as const
+export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke', 'manage', 'policy'] as const
 export type DecisionKind = (typeof DECISION_KINDS)[number]
 
 /** Subject of a `remove` that concerns all registrations whose entity never sent a heartbeat (C3b). */
@@ -39,7 +41,11 @@ export interface Decision {
   readonly tokenId?: string
   /** Team of a `manage`. */
   readonly team?: { readonly id: DeveloperId; readonly name: string }
+  readonly policy?: PolicyContent
 }
+
+/** Only a `policy` comes close to it. The other kinds fit into `LIMITS.decisionBytesMax`, which earlier releases enforce. */
+export const DECISION_BYTES_MAX: number = LIMITS.decisionBytesMax + POLICY_LIMITS.textBytesMax
 
 /** Maximum decisions of all kinds. */
 export const ALL_DECISIONS_MAX: number = LIMITS.decisionsMax + 2 * LIMITS.tokensMax
@@ -55,20 +61,24 @@ export interface SignedDecision extends Decision {
 export const parseSubject = (text: string): NodeId | EntityId | undefined => parseNodeId(text) ?? parseEntryId(text)
 
 export const signDecision = (cluster: Signer, decision: Decision): Uint8Array => {
-  const { kind, issuedAtMs, subjects, grant, tokenId, team } = decision
-  const about = (grant && grantLayout(grant)) ?? (team && [team.id, team.name]) ?? tokenId
+  const { kind, issuedAtMs, subjects, grant, tokenId, team, policy } = decision
+  const about =
+    (grant && grantLayout(grant)) ??
+    (team && [team.id, team.name]) ??
+    (policy && [policy.replaces, policy.text]) ??
+    tokenId
   const payload = encode([kind, issuedAtMs, subjects, ...(about === undefined ? [] : [about])])
   return encode([payload, cluster.sign(signedBytes(DOMAINS.decision, payload))])
 }
 
 export const decodeDecision = (bytes: Uint8Array): Result<SignedDecision> => {
-  const sealed = decodeWith('decision', bytes, LIMITS.decisionBytesMax, (reader) => ({
-    payload: reader.bytes('payload', LIMITS.decisionBytesMax),
+  const sealed = decodeWith('decision', bytes, DECISION_BYTES_MAX, (reader) => ({
+    payload: reader.bytes('payload', DECISION_BYTES_MAX),
     signature: reader.bytesExactly('signature', SIGNATURE_BYTES),
   }))
   if (!sealed.ok) return sealed
   const { payload, signature } = sealed.value
-  const content = decodeWith('decision payload', payload, LIMITS.decisionBytesMax, readDecision)
+  const content = decodeWith('decision payload', payload, DECISION_BYTES_MAX, readDecision)
   if (!content.ok) return content
   const { kind, subjects } = content.value
   if (kind !== 'remove' && subjects.includes(UNUSED))
@@ -88,10 +98,16 @@ const readDecision = (reader: Reader): Decision => {
   const hasSubjects = kind === 'remove' || kind === 'ban' || kind === 'unban'
   const subjects = reader.list('subjects', hasSubjects ? LIMITS.decisionSubjectsMax : 0, readSubject)
   if (kind === 'manage') return { kind, issuedAtMs, subjects, team: reader.nested('team', readTeam) }
+  if (kind === 'policy') return { kind, issuedAtMs, subjects, policy: reader.nested('policy', readPolicy) }
   if (kind === 'grant') return { kind, issuedAtMs, subjects, grant: reader.nested('grant', readGrant) }
   if (kind === 'revoke') return { kind, issuedAtMs, subjects, tokenId: reader.text('token', TOKEN_ID_CHARS) }
   return { kind, issuedAtMs, subjects }
 }
+
+const readPolicy = (policy: Reader): PolicyContent => ({
+  replaces: policy.list('replaces', POLICY_LIMITS.replacedMax, (items) => items.text('id', 32)),
+  text: policy.text('settings', POLICY_LIMITS.textBytesMax),
+})
 
 const readTeam = (team: Reader): NonNullable<Decision['team']> => ({
   id: team.parsed('developer', 64, parseDeveloperId),

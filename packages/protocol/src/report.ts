@@ -18,6 +18,7 @@ export const FEATURES = {
   teams: 'managed teams',
   rules: 'rules about calls',
   records: 'records that all nodes share',
+  policy: 'a policy for the whole cluster',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]
@@ -49,6 +50,8 @@ export interface Report {
   readonly members: number
   /** Members from which the node receives no status. */
   readonly missing: readonly NodeId[]
+  /** Ids of the tokens that the node has seen lately, and that expire soon. */
+  readonly expiringTokens: readonly string[]
   /** Members whose key two processes use. */
   readonly duplicates: readonly NodeId[]
   /** The node requires a token for reads (P5). */
@@ -59,6 +62,10 @@ export interface Report {
   readonly rules: Uint8Array
   /** Fingerprint of the sentence encoder that the node has loaded, or empty (F1i). */
   readonly model: string
+  /** The node holds a policy of the cluster (P9). */
+  readonly hasPolicy: boolean
+  /** Fingerprints of its own settings for access, by name (P5). */
+  readonly access: readonly (readonly [name: string, fingerprint: number])[]
 }
 
 export const REPORT_BYTES_MAX: number = 128 * 1024
@@ -113,6 +120,13 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   isOpenToAll: flag,
   rules: { absent: new Uint8Array(), layout: (digest) => digest, read: (reader, name) => reader.bytes(name, 32) },
   model: { absent: '', layout: (text) => text, read: (reader, name) => reader.text(name, NAME_CHARS_MAX) },
+  expiringTokens: {
+    absent: [],
+    layout: (ids) => ids,
+    read: (reader, name) => reader.list(name, LIMITS.tokensMax, (items) => items.text('token', NAME_CHARS_MAX)),
+  },
+  access: settings,
+  hasPolicy: flag,
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

@@ -14,7 +14,7 @@ import { base16, fromBase16 } from './text.ts'
 
 /** Each kind, and whether it is stricter while it is on or off. Append only; a new kind needs a feature. */
 export const STRICTER = {
-  /** `item` is a pattern of tools, or empty for all. Without a service, it holds for the whole team. */
+  /** `item` is a pattern of tools, or empty for all. Without a service, it holds for the whole team. For `values`, see Q8. */
   disable: 'on',
   /** `item` is `allow` or `watcher`: only what such rules name passes. That of an admin lists the team's rules that still count. */
   limit: 'on',
@@ -30,12 +30,14 @@ export const STRICTER = {
   logout: 'on',
   /** `item` is a hash of a service and a caller. `values` has the instance at which their credential counts, if any (R15a). */
   account: 'on',
+  /** `values` say who has changed which rules, for the audit logs of all full nodes (A3). */
+  record: 'on',
 } as const
 export type RuleKind = keyof typeof STRICTER
 const KINDS = Object.keys(STRICTER) as readonly RuleKind[]
 
 /** Nodes keep these for themselves. They travel as rules, need the feature `records`, and have limits of their own. */
-export const isBookkeeping = ({ kind }: Pick<RuleKey, 'kind'>): boolean => kind === 'account'
+export const isBookkeeping = ({ kind }: Pick<RuleKey, 'kind'>): boolean => kind === 'account' || kind === 'record'
 
 export const RULE_LIMITS = {
   /** Of the cluster, with those that were taken back. */
@@ -43,6 +45,8 @@ export const RULE_LIMITS = {
   /** Room beyond that, so that an admin can still stop things. */
   reserve: 10_000,
   accountsMax: 100_000,
+  /** Beyond it, a new record replaces the oldest. The audit logs keep both. */
+  recordsMax: 20_000,
   ofTeamMax: 20_000,
   ofServiceMax: 1_000,
   valuesMax: 4_000,

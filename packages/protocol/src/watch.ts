@@ -3,7 +3,7 @@ import { isJsonObject, type Json, type JsonObject } from './canonical-json.ts'
 import type { SignatureCheck, Signer } from './crypto.ts'
 import type { FieldType } from './field-types.ts'
 import { type EntityId, entityIdOf, parseEntityId } from './ids.ts'
-import { formatSignature, parseSignature } from './keys.ts'
+import { formatKey, formatSignature, parseSignature } from './keys.ts'
 import { fail } from './result.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 import { cutText } from './user-text.ts'
@@ -18,6 +18,11 @@ export const isWatcher = ({ category }: { readonly category: string }): boolean 
 export interface WatcherProof extends JsonObject {
   readonly entity_id: EntityId
   readonly signature: string
+  /** Only in a `lastingProofJson`: the key of `entity_id`, and the watcher's signature of that key. */
+  readonly public_key?: string
+  readonly countersignature?: string
+  /** Changes with the watcher's token, so that the new token writes the field and the audit log names it. */
+  readonly token_mark?: string
 }
 
 export const watcherProofJson = (watcher: Signer, entryKey: Uint8Array): WatcherProof => ({
@@ -25,8 +30,18 @@ export const watcherProofJson = (watcher: Signer, entryKey: Uint8Array): Watcher
   signature: formatSignature(watcher.sign(signedBytes(DOMAINS.watcher, entryKey))),
 })
 
+/**
+ * For the entity of a watcher itself, whose key changes with the paths of its sources. It ties that key to one that does not.
+ * Each signs the other, because the watcher's team can write this field too.
+ */
+export const lastingProofJson = (lasting: Signer, watcher: Signer): WatcherProof => ({
+  ...watcherProofJson(lasting, watcher.publicKey),
+  public_key: formatKey(lasting.publicKey),
+  countersignature: watcherProofJson(watcher, lasting.publicKey).signature,
+})
+
 export const watcherProofCheck = (
-  proof: WatcherProof,
+  proof: Pick<WatcherProof, 'signature'>,
   watcherKey: Uint8Array,
   entryKey: Uint8Array,
 ): SignatureCheck => ({
@@ -49,11 +64,17 @@ export interface Verdict extends JsonObject {
   readonly start_seconds?: number
 }
 
+const OPTIONAL_IN_PROOF = ['public_key', 'countersignature', 'token_mark']
+
 const readProof = (value: Json): WatcherProof | undefined => {
   if (!isJsonObject(value) || typeof value.entity_id !== 'string' || typeof value.signature !== 'string')
     return undefined
   const id = parseEntityId(value.entity_id)
-  return id && parseSignature(value.signature) && { entity_id: id, signature: value.signature }
+  const optional = OPTIONAL_IN_PROOF.flatMap((name) => (typeof value[name] === 'string' ? [[name, value[name]]] : []))
+  return (
+    id &&
+    parseSignature(value.signature) && { entity_id: id, signature: value.signature, ...Object.fromEntries(optional) }
+  )
 }
 
 const isUpTo = (value: Json | undefined, max: number): value is number =>
@@ -86,6 +107,7 @@ const objectField = <T>(read: (value: Json) => T | undefined, properties: JsonOb
 export const watcherProof: FieldType<WatcherProof | undefined> = objectField(readProof, {
   entity_id: { type: 'string' },
   signature: { type: 'string' },
+  ...Object.fromEntries(OPTIONAL_IN_PROOF.map((name) => [name, { type: 'string' }])),
 })
 
 export const verdict: FieldType<Verdict | undefined> = objectField(readVerdict, {

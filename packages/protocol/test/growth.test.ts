@@ -90,6 +90,8 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     isLeaving: true,
     isPrivate: true,
     isOpenToAll: false,
+    hasPolicy: true,
+    access: [['log.calls', 7]],
     model: '0123456789ab',
     supported: ['purge', 'later'],
     used: ['purge'],
@@ -101,6 +103,7 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     lacksDormant: true,
     members: 2,
     missing: [node],
+    expiringTokens: ['0123456789ab'],
     duplicates: [],
   }
   assert.deepEqual(unwrap(decodeReport(encodeReport(report))), report)

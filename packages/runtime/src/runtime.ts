@@ -1,5 +1,6 @@
 /** Connects state, engine, replication, search and API of one node, and runs its timers. */
 import type {
+  AuditLink,
   Clock,
   Effects,
   Log,
@@ -22,6 +23,7 @@ import { HeartbeatService } from './api/heartbeats.ts'
 import { TransitionHistory } from './api/history.ts'
 import { LostConnections } from './api/lost-connections.ts'
 import { NameService } from './api/names.ts'
+import { PolicyService } from './api/policy.ts'
 import { Readiness } from './api/readiness.ts'
 import { RejectedBeats } from './api/rejected-beats.ts'
 import { RuleService } from './api/rules.ts'
@@ -44,6 +46,7 @@ import { fullNodeUrls } from './replication/full-nodes.ts'
 import { Membership } from './replication/membership.ts'
 import { Peers } from './replication/peers.ts'
 import { SignatureVerifier } from './replication/signature-verifier.ts'
+import { TokenUse } from './replication/token-use.ts'
 import { Filters } from './search/filters.ts'
 import { Projection } from './search/projection.ts'
 import type { SavedIndex } from './search/saved-index.ts'
@@ -78,6 +81,8 @@ export interface RuntimeInit {
   ) => Promise<Uint8Array> | Uint8Array | undefined
   /** Returns the address of the relay of this node, if it has one. */
   readonly relayAddress?: () => RelayAddress | undefined
+  /** Gets each stored link of the audit chain while `log.audit` is on. */
+  readonly printLink?: (link: AuditLink) => void
   /** Called once if an engine step throws. The state in memory is then undefined, so the process must exit. */
   readonly onFault: (error: unknown) => void
 }
@@ -146,6 +151,7 @@ class NodeRuntime implements Runtime {
   readonly #readiness: Readiness
   readonly #engine: EngineClient
   readonly #cluster: ClusterService
+  readonly #policy: PolicyService
   readonly #rules: RuleService
   readonly #health: ClusterHealth
   readonly #timers: Timers
@@ -176,8 +182,10 @@ class NodeRuntime implements Runtime {
     const membership = new Membership({ clusterKey: init.clusterKey, signatures, decisions: state.decisions })
     this.#audit = new StoredAuditChain({ ...init, state, store, signatures, linksMax: settings.auditLinksMax })
     const changes = new ChangeLog({ ...init, state })
+    const tokenUse = new TokenUse({ state, clock })
     this.#peers = new Peers({
       ...init,
+      tokenUse,
       ...internals,
       signatures,
       membership,
@@ -215,7 +223,7 @@ class NodeRuntime implements Runtime {
       summary: (id) => this.#uptime.summary(id),
     }
     const { agreement, dormant } = this.#peers
-    this.#health = new ClusterHealth({ ...init, state, agreement, dormant, ownProblem })
+    this.#health = new ClusterHealth({ ...init, tokenUse, state, agreement, dormant, ownProblem })
     const { answerTimeoutMs } = settings
     this.#engine = new EngineClient({ ...init, state, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
     const { fetcher } = this.#peers
@@ -232,7 +240,14 @@ class NodeRuntime implements Runtime {
       directory,
       views,
     }
-    this.#cluster = new ClusterService({ ...service, url: settings.url, peers: this.#peers, history })
+    this.#policy = new PolicyService({ ...service, hasAllDecisions: () => this.#cluster.knowsRevocations() })
+    this.#cluster = new ClusterService({
+      ...service,
+      policy: this.#policy,
+      url: settings.url,
+      peers: this.#peers,
+      history,
+    })
     this.#rules = new RuleService({ ...service, sync: this.#peers.rules })
     const entities = new EntityService(service)
     const services = new OwnedServices(service)
@@ -251,6 +266,7 @@ class NodeRuntime implements Runtime {
       audit: {
         links: (page) => this.#audit.links(page),
         verify: () => this.#audit.verify(),
+        keptHeads: (...range) => this.#audit.heads.of(...range),
         record: (deed, context) => this.#engine.record(deed, context),
         changes: (filter) => changes.find(filter),
       },
@@ -350,6 +366,7 @@ class NodeRuntime implements Runtime {
 
   /** Applies the effects of a persisted step in a fixed order: publish, reindex, observe, answer. */
   #applyEffects(effects: Effects): void {
+    this.#policy.observe()
     this.#hasMoreWork ||= effects.isUnfinished
     if (effects.store.length > 0) this.#peers.agreement.noteDigest()
     this.#peers.gossip.announce(effects.publish, { more: this.#hasMoreWork })
@@ -365,6 +382,7 @@ class NodeRuntime implements Runtime {
     for (const change of effects.claims) this.#observer.claim(change)
     this.#tools.observe(effects)
     this.#rules.observe()
+    if (this.#policy.current.log.audit) for (const link of effects.links) this.#init.printLink?.(link)
     for (const notice of effects.notices) {
       this.#observer.notice(notice)
       // After a shorter stall, missed gossip is still in the socket buffers.

@@ -13,10 +13,6 @@ export interface RuntimeSettings extends CoreSettings {
   readonly version: string
   /** True if the node knows other nodes. It then serves requests only after it has caught up with them (S4). */
   readonly joins: boolean
-  /** The node requires a token for reads. Peers compare this with their own policy (P5). */
-  readonly isPrivate?: boolean
-  /** The node accepts registrations of anyone. */
-  readonly isOpenToAll?: boolean
   /** Maximum purged tombstones on disk; beyond it the oldest are deleted (T7). Default: no limit. */
   readonly dormantMax?: number
   /**

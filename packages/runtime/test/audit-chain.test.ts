@@ -18,7 +18,9 @@ const withChain = async (
   const cluster = new TestCluster(size, { auditLinksMax })
   await cluster.start()
   const node = cluster.node(0)
-  for (let i = 0; i < LENGTH; i++) await node.register(new Agent(i))
+  if (size > 1) await cluster.pass(2_000)
+  // The first links are about the other members.
+  for (let i = size - 1; i < LENGTH; i++) await node.register(new Agent(i))
   await cluster.pass(6_000)
   await run(cluster, node)
   await cluster.stop()
@@ -107,7 +109,7 @@ test('Audit that only says yes, A1: links removed from the end while the node wa
     await cluster.pass(10_000)
     const cut = await verify(cluster, node)
     assert.deepEqual([cut.result, cut.firstBrokenId], ['broken', LENGTH - 4])
-    assert.match(cut.reason ?? '', /the end of the chain is missing/)
+    assert.match(cut.reason ?? '', /remembers link 30 from .*, which is missing now/)
     // A single peer suffices, also after a restart: it stores the head on disk.
     await cluster.node(1).crash()
     await cluster.node(2).crash()

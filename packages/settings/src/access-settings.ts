@@ -10,7 +10,7 @@ export const ACCESS_SETTINGS = [
     choices: ['everyone', 'token'],
     default: 'everyone',
     reason:
-      'Who may read entities, events and all views of them: everyone, or only callers whose token has the scope search. Set it on every node.',
+      'Who may read entities, events and all views of them: everyone, or only callers whose token has the scope search. `rollcall cluster apply` sets it for all nodes.',
   },
   {
     key: 'access.open_networks',

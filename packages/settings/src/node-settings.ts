@@ -339,6 +339,13 @@ export const NODE_SETTINGS = [
     default: 'auto',
     reason: 'Format of log lines. auto: pretty on a terminal, else one JSON object per line.',
   },
+  {
+    key: 'log.audit',
+    kind: 'flag',
+    default: false,
+    reason:
+      'Also writes each record of the audit log as a line of the level info, so that a collector has it when this node is lost.',
+  },
 
   {
     key: 'metrics.listen',

@@ -27,7 +27,7 @@ export interface PlanOptions {
   readonly profile?: Profile
   readonly faultPhaseMs?: number
   readonly faults?: Partial<Faults>
-  /** Rules are changed too. Default true. */
+  /** Rules and the policy are changed too. Default true. */
   readonly hasRules?: boolean
   readonly settings?: Partial<RuntimeSettings>
 }

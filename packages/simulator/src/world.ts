@@ -15,6 +15,7 @@ import type { Watcher } from './node/watch.ts'
 import type { Plan } from './plan.ts'
 import { Tally } from './tally.ts'
 import { Trace } from './trace.ts'
+import type { PolicyApplication } from './workload/policy-workload.ts'
 import type { RuleChange } from './workload/rule-workload.ts'
 
 /** Violation that ended a history. */
@@ -58,6 +59,7 @@ export class World {
   readonly outsiders: ByzantinePeer[] = []
   readonly ledger: Ledger
   readonly ruleChanges: RuleChange[] = []
+  readonly policies: PolicyApplication[] = []
   readonly paths: Paths
   readonly #watchers: Watcher[] = []
   /** Watchers by event, cached because events are frequent. */

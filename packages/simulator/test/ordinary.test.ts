@@ -29,12 +29,12 @@ test('C6: a node that rejects searches while its clock is wrong passes the check
   assert.equal(failure, undefined)
 })
 
-test('Q2: on both sides of a partition, a disable wins against an enable that has not seen it', async () => {
-  let contested = 0
+test('Q2, P7: on both sides of a partition, a disable or a policy holds against a change that has not seen it', async () => {
+  const seen = new Set()
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { failure, tally } = await runHistory({ seed: `${seed}`, plan: CONTESTED_RULES })
     assert.equal(failure, undefined)
-    contested += tally.actions.get('rule_contested') ?? 0
+    for (const action of tally.actions.keys()) seen.add(action)
   }
-  assert.ok(contested > 0)
+  assert.ok(seen.has('rule_contested') && seen.has('policy_contested'))
 })

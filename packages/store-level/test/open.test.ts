@@ -41,9 +41,9 @@ test('a new store has the newest schema version', () =>
 test('a store of a newer version is `too_new`, and remains unchanged and unlocked', () =>
   inTempDir(async (location) => {
     await (await openStore(location)).close()
-    await onLevel(location, (db) => db.put(VERSION_KEY, bytes('6')))
+    await onLevel(location, (db) => db.put(VERSION_KEY, bytes('7')))
     await assert.rejects(new LevelStore({ location }).open(), withCode('too_new'))
-    await onLevel(location, async (db) => assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from('6')))
+    await onLevel(location, async (db) => assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from('7')))
   }))
 
 test('a store of an earlier format is not opened without a migration', () =>

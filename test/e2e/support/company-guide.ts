@@ -1,4 +1,4 @@
-/** Runs the blocks of docs/company.md as they are printed, with the addresses of a test. */
+/** Runs the blocks of docs/company.md, and of the tasks that it links to, as they are printed, with the addresses of a test. */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,12 +7,18 @@ import { repoRoot } from '../../../scripts/repo.ts'
 import { COMPANY_PAGE, type Machine } from './guide.ts'
 import { until } from './wait.ts'
 
-export const SECTIONS = readFileSync(join(repoRoot, COMPANY_PAGE), 'utf8')
-  .split(/^## /m)
-  .slice(1)
+export const SECTIONS = [COMPANY_PAGE, 'docs/credentials.md']
+  .flatMap((page) =>
+    readFileSync(join(repoRoot, page), 'utf8')
+      .split(/^###? /m)
+      .slice(1),
+  )
   .map((text) => ({
     title: text.slice(0, text.indexOf('\n')),
-    blocks: [...text.matchAll(/^```(sh|toml|yaml)\n(.*?)^```$/gms)].map(([, kind, code]) => ({ kind, code })),
+    blocks: [...text.matchAll(/^```(sh|toml|yaml|toml title="policy.toml")\n(.*?)^```$/gms)].map(([, kind, code]) => ({
+      kind,
+      code,
+    })),
   }))
 
 export class CompanyGuide {
@@ -20,7 +26,7 @@ export class CompanyGuide {
   readonly #machine: Machine
   readonly #init
 
-  /** @param init `origin` serves the services, `alerts` takes the alerts, and `configure` adds settings and restarts the nodes. */
+  /** @param init `origin` serves the services, `alerts` takes the alerts, and `configure` adds to the own settings of the nodes. */
   constructor(machine: Machine, init) {
     this.#machine = machine
     this.#init = init
@@ -35,6 +41,7 @@ export class CompanyGuide {
         .replaceAll('https://alerts.example.org', this.#init.alerts)
         .replaceAll(/http:\/\/127\.0\.0\.1:(500\d)/g, `${this.#init.origin}/$1`)
       if (kind === 'toml') await this.#init.configure(code)
+      else if (kind.includes('policy.toml')) writeFileSync(join(this.#machine.folder, 'policy.toml'), code)
       else if (kind === 'yaml') writeFileSync(join(this.#machine.folder, 'services.yaml'), code)
       else if (code.endsWith(' &\n')) for (const line of code.trim().split('\n')) this.#start(line)
       else printed += await this.#run(code)

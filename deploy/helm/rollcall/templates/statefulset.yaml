@@ -72,6 +72,17 @@ spec:
               value: {{ join "," $join | quote }}
             - name: ROLLCALL_MESH_CLUSTER_KEY_FILE
               value: /cluster/cluster.key
+            {{- if .Values.settingsFileSecret }}
+            # Replaces the file of the image, so these variables repeat its settings.
+            - name: ROLLCALL_CONFIG
+              value: /settings/node.toml
+            - name: ROLLCALL_NODE_DATA_DIR
+              value: /data
+            - name: ROLLCALL_HTTP_LISTEN
+              value: 0.0.0.0:8080
+            - name: ROLLCALL_MESH_LISTEN
+              value: /ip4/0.0.0.0/tcp/9001/ws
+            {{- end }}
             {{- with .Values.metricsPort }}
             - name: ROLLCALL_METRICS_LISTEN
               value: 0.0.0.0:{{ . }}
@@ -130,11 +141,23 @@ spec:
             - name: cluster-key
               mountPath: /cluster
               readOnly: true
+            {{- if .Values.settingsFileSecret }}
+            # Kubernetes would not update a file that is mounted with subPath.
+            - name: settings
+              mountPath: /settings
+              readOnly: true
+            {{- end }}
       volumes:
         - name: cluster-key
           secret:
             secretName: {{ .Values.clusterKeySecret }}
             defaultMode: 0440
+        {{- with .Values.settingsFileSecret }}
+        - name: settings
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

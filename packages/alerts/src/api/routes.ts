@@ -64,12 +64,15 @@ const warnOfUnknownTeams = ({ context, reply }: Call, alerts: Alerts | undefined
   warn(reply, warnings)
 }
 
-export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readonly Route[] => {
+/** @param current returns undefined while the node has no receivers */
+export const alertRoutes = (current: () => Alerts | undefined, isEdge: boolean): readonly Route[] => {
   const problem = isEdge
     ? 'an edge node sends no alerts; ask a full node'
     : 'this node has no alert receivers; set alerts.webhook_url, or ask a node that has them'
-  const withAlerts = async <T>(work: (alerts: Alerts) => Promise<Result<T>>): Promise<Result<T>> =>
-    alerts === undefined ? fail('not_found', problem) : work(alerts)
+  const withAlerts = async <T>(work: (alerts: Alerts) => Promise<Result<T>>): Promise<Result<T>> => {
+    const alerts = current()
+    return alerts === undefined ? fail('not_found', problem) : work(alerts)
+  }
   return [
     route({
       id: 'getAlerts',
@@ -82,6 +85,7 @@ export const alertRoutes = (alerts: Alerts | undefined, isEdge: boolean): readon
       docs: { summary: 'List receivers of alerts, mutes and recent deliveries', tag, responses: { 200: AlertsSchema } },
       handler: (call) => {
         const { query } = call
+        const alerts = current()
         warnOfUnknownTeams(call, alerts)
         return ok({
           receivers: alerts?.receivers() ?? [],

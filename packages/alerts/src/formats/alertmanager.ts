@@ -20,6 +20,8 @@ const NAMES: Readonly<Record<string, string>> = {
   'watcher.down': 'RollcallWatcherDown',
   'calls.down': 'RollcallCallsDown',
   'approval.waiting': 'RollcallApprovalWaiting',
+  'access.differs': 'RollcallAccessDiffers',
+  'token.expiring': 'RollcallTokenExpiring',
   test: 'RollcallTest',
 }
 

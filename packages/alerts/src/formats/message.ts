@@ -22,16 +22,25 @@ const EMPTY: Readonly<Record<string, string>> = {
   revoked: 'the secret of its last instance was revoked',
 }
 
+const PAGES: Readonly<Record<string, string>> = {
+  'node.down': '/nodes',
+  'watcher.down': '/nodes',
+  'access.differs': '/nodes',
+  'token.expiring': '/teams',
+}
+
 /** Returns the page that tells more. */
 export const linkOf = ({ type, serviceId }: AlertEvent, nodeUrl: string): string | undefined => {
-  const path = serviceId === undefined ? (/^(?:node|watcher)\./.test(type) ? '/nodes' : '/') : `/services/${serviceId}`
+  const path = serviceId === undefined ? (PAGES[type] ?? '/') : `/services/${serviceId}`
   return nodeUrl === '' ? undefined : nodeUrl.replace(/\/$/, '') + path
 }
 
 export const causeIn = ({ cause, reason = '' }: AlertEvent): string | undefined => cause ?? causeOf(reason)
 
 export const titleIn = ({ name, handle, type }: AlertEvent): string =>
-  maskControls(handle === undefined || type === 'watcher.down' ? name : `${handle}/${name}`)
+  maskControls(
+    handle === undefined || type === 'watcher.down' || type === 'token.expiring' ? name : `${handle}/${name}`,
+  )
 
 /** Returns one line for people. It contains text of users, which each format must escape. */
 export const sentenceOf = (event: AlertEvent): string => {
@@ -57,6 +66,8 @@ export const sentenceOf = (event: AlertEvent): string => {
     'calls.down': `No call passes to ${name}${further}: ${cause}. ${event.remedy}`,
     'calls.up': `Calls pass to ${name}${further} again`,
     'approval.waiting': `Service ${name} has new or changed definitions that wait for an admin: ${cause}. \`rollcall service approve ${name}\` shows the difference`,
+    'access.differs': `The nodes control access differently: ${cause}`,
+    'token.expiring': `The ${name}${event.handle ? ` of the team ${event.handle}` : ''} is in use, and ${cause}. ${event.remedy}`,
     test: `Test of alerts from node ${name}`,
   }
   return maskControls(sentences[typeOf(event)] ?? `The alert about ${name} has ended`)

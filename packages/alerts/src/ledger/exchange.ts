@@ -5,6 +5,7 @@
 import { base16, fromUtf8, type NodeId, parseJsonObject, utf8 } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
+import { isAboutAccess } from '../event-types.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from './ledger.ts'
 import { isRow, ROW_BYTES_MAX } from './rows.ts'
@@ -21,17 +22,21 @@ const BEHIND_MS = 30_000
 const PAGE_BYTES = 128 * 1024
 
 const Run = Type.String({ maxLength: 64 })
+/** The node can send the events that `isAboutAccess` selects. */
+const KnowsAccess = Type.Optional(Type.Boolean())
 const Push = Type.Object({
   run: Run,
+  knowsAccess: KnowsAccess,
   receivers: Type.Array(Type.String({ maxLength: 64 }), { maxItems: 1_000 }),
   rows: Type.Array(Type.Unknown()),
   hasMore: Type.Boolean(),
 })
-const Answer = Type.Object({ run: Run })
+const Answer = Type.Object({ run: Run, knowsAccess: KnowsAccess })
 
 interface Peer {
   /** Its process. Undefined if it has no receivers or has not answered. */
   run?: string | undefined
+  knowsAccess?: boolean | undefined
   receivers: readonly string[]
   /** Number of the last change that this process of the peer has confirmed. */
   sent: number
@@ -94,7 +99,7 @@ export class Exchange {
     if (!Value.Check(Push, push)) throw new Error('malformed list of alerts')
     const { clock, metrics, registry } = this.#init
     const peer = this.#peer(from)
-    if (peer.run !== push.run) Object.assign(peer, { run: push.run, sent: 0 })
+    if (peer.run !== push.run) Object.assign(peer, { run: push.run, knowsAccess: push.knowsAccess, sent: 0 })
     Object.assign(peer, { receivers: push.receivers, heardMs: clock.monotonicMs(), pausedMs: 0 })
     peer.moreSinceMs = push.hasMore ? (peer.moreSinceMs ?? peer.heardMs) : undefined
     // An event from the future would stay the latest of its subject, and such a horizon would silence all.
@@ -104,7 +109,7 @@ export class Exchange {
       if (isValid && utf8(JSON.stringify(row)).length <= ROW_BYTES_MAX) this.#ledger.merge(row, push.run)
       else metrics.count('dropped_total', { queue: 'alerts', reason: 'invalid' })
     }
-    return utf8(JSON.stringify({ run: this.#run }))
+    return utf8(JSON.stringify({ run: this.#run, knowsAccess: true }))
   }
 
   #heard(): (readonly [NodeId, Peer])[] {
@@ -126,13 +131,19 @@ export class Exchange {
       do {
         const { run, sent } = peer
         const { upTo, ...page } = this.#pageFor(peer)
-        const push: Static<typeof Push> = { run: this.#run, receivers: [...this.#receivers()], ...page }
+        const push: Static<typeof Push> = {
+          run: this.#run,
+          knowsAccess: true,
+          receivers: [...this.#receivers()],
+          ...page,
+        }
         peer.dueMs = clock.monotonicMs() + PUSH_MS
         const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: 1_024 }
         const bytes = await peers.request(id, utf8(JSON.stringify(push)), options)
         const answer = parseJsonObject(fromUtf8(bytes) ?? '')
         if (peer.run !== run && !Value.Check(Answer, answer)) continue
         peer.run = Value.Check(Answer, answer) ? answer.run : undefined
+        peer.knowsAccess = answer?.knowsAccess === true
         peer.sent = peer.run === run && peer.sent === sent ? upTo : 0
       } while (peer.run !== undefined && peer.sent < this.#ledger.head)
     } catch (error) {
@@ -142,14 +153,18 @@ export class Exchange {
     if (peer.run === undefined) peer.pausedMs = clock.monotonicMs() + ASK_AGAIN_MS
   }
 
-  #pageFor({ run, sent }: Peer): { readonly rows: unknown[]; readonly hasMore: boolean; readonly upTo: number } {
+  #pageFor({ run, sent, knowsAccess }: Peer): {
+    readonly rows: unknown[]
+    readonly hasMore: boolean
+    readonly upTo: number
+  } {
     const rows: unknown[] = []
     // A peer gets rows only when it has shown that it wants them.
     if (run === undefined) return { rows, hasMore: true, upTo: 0 }
     let bytes = 0
     for (const { row, number, source } of this.#ledger.changesAfter(sent)) {
       if (bytes >= PAGE_BYTES) return { rows, hasMore: true, upTo: number - 1 }
-      if (source === run) continue
+      if (source === run || (!knowsAccess && row.kind === 'event' && isAboutAccess(row))) continue
       rows.push(row)
       bytes += Buffer.byteLength(JSON.stringify(row))
     }

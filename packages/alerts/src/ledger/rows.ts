@@ -32,11 +32,12 @@ const EventRow = Type.Object({
   container: Type.Optional(Text),
   /** Estimated time of the failure. */
   sinceMs: Type.Optional(Ms),
+  expiresAtMs: Type.Optional(Ms),
   lastBeatMs: Type.Optional(Ms),
   serviceId: Type.Optional(Id),
   team: Type.Optional(Id),
   handle: Type.Optional(Text),
-  /** Of a watcher: ids and handles of the other teams whose entries it has. */
+  /** Of a watcher or a token: ids and handles of its other teams. */
   otherTeams: Type.Optional(Type.Array(Text, { maxItems: 2 * LIMITS.teamsMax })),
   /** Of a service, those of all its instances. */
   labels: Type.Optional(Type.Array(Type.Tuple([Text, Text]))),

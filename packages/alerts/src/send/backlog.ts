@@ -1,10 +1,10 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 
 import type { Clock } from '@rollcall/core'
-import { ALERT_TYPES, isOpen, typeOf } from '../event-types.ts'
+import { ALERT_TYPES, isAboutAccess, isOpen, typeOf } from '../event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
-import { type AlertEvent, type Delivery, isSettled, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
+import { type AlertEvent, type Delivery, isSettled, keyOf, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
 import { type Receiver, wants } from './receiver.ts'
 
 /** A message waits until no event has arrived for the first time, and at most for the second. */
@@ -16,7 +16,7 @@ const REPEAT_MS = 900_000
 const SENT_TYPES: ReadonlySet<string> = new Set(ALERT_TYPES)
 
 export class Backlog {
-  readonly #receiver: Receiver
+  readonly #receiver: () => Receiver
   readonly #ledger: Ledger
   readonly #clock: Clock
   /** Ids of events, with the monotonic time since which each may be sent. */
@@ -28,10 +28,11 @@ export class Backlog {
   readonly #deliveries = new Map<string, Delivery>()
   readonly #unsettled = new Map<string, Delivery>()
 
-  constructor(receiver: Receiver, ledger: Ledger, clock: Clock) {
+  constructor(receiver: () => Receiver, ledger: Ledger, clock: Clock) {
     this.#receiver = receiver
     this.#ledger = ledger
     this.#clock = clock
+    for (const { row } of ledger.changesAfter(0)) this.#onRow(keyOf(row), row)
     ledger.subscribe((key, row) => (row === undefined ? this.#onRemoved(key) : this.#onRow(key, row)))
   }
 
@@ -74,17 +75,19 @@ export class Backlog {
       lastMs = Math.max(lastMs, readyMs)
     }
     const isDue = firstMs <= nowMs && (nowMs - lastMs >= QUIET_MS || nowMs - firstMs >= GROUP_MS)
-    return isDue ? events.sort(byTime).slice(0, MESSAGE_EVENTS_MAX) : []
+    const [first] = isDue ? events.sort(byTime) : []
+    if (first === undefined) return []
+    return events.filter((event) => isAboutAccess(event) === isAboutAccess(first)).slice(0, MESSAGE_EVENTS_MAX)
   }
 
   /** Returns true if the receiver has got this event, or would have before the ledger forgot. */
   hasSent(event: AlertEvent): boolean {
     const ledger = this.#ledger
-    return this.#settled.has(event.id) || (ledger.isPast(event) && event.atMs >= ledger.sinceMs(this.#receiver.id))
+    return this.#settled.has(event.id) || (ledger.isPast(event) && event.atMs >= ledger.sinceMs(this.#receiver().id))
   }
 
   #fateOf(event: AlertEvent): 'send' | 'hold' | 'skip' {
-    const [ledger, receiver] = [this.#ledger, this.#receiver]
+    const [ledger, receiver] = [this.#ledger, this.#receiver()]
     if (ledger.isPast(event)) return 'skip'
     const chain = ledger.chainOf(event)
     const at = placeIn(chain, event)
@@ -113,7 +116,7 @@ export class Backlog {
   /** Returns false for an event from before the receiver, and for a state that ended during a mute. */
   #isNews(event: AlertEvent): boolean {
     const next = this.#ledger.endOf(event)
-    return event.atMs >= this.#ledger.sinceMs(this.#receiver.id) && !(next && this.#ledger.isMuted(event, next.atMs))
+    return event.atMs >= this.#ledger.sinceMs(this.#receiver().id) && !(next && this.#ledger.isMuted(event, next.atMs))
   }
 
   #onRow(key: string, row: Row): void {
@@ -122,9 +125,9 @@ export class Backlog {
       this.#fresh.add(row)
     }
     // Another node had the receiver earlier, and may have left events undelivered.
-    if (row.kind === 'receiver' && row.id === this.#receiver.id)
+    if (row.kind === 'receiver' && row.id === this.#receiver().id)
       for (const chain of this.#ledger.chains()) for (const event of chain) this.#onRow(key, event)
-    if (row.kind !== 'delivery' || row.receiver !== this.#receiver.id) return
+    if (row.kind !== 'delivery' || row.receiver !== this.#receiver().id) return
     this.#deliveries.set(key, row)
     if (!isSettled(row)) return void this.#unsettled.set(key, row)
     this.#unsettled.delete(key)

@@ -21,7 +21,8 @@ const TURN_MS = 3_000
 const REFRESH_MS = 60_000
 
 export class Sender {
-  readonly receiver: Receiver
+  /** Its name, secret and filters change with the settings file. */
+  receiver: Receiver
   readonly backlog: Backlog
   /** The receiver answered that it is gone. This node leaves it alone until a restart or a successful test. */
   isDisabled = false
@@ -43,7 +44,7 @@ export class Sender {
     this.receiver = of.receiver
     this.#ledger = of.ledger
     this.#share = of.share
-    this.backlog = new Backlog(of.receiver, of.ledger, init.clock)
+    this.backlog = new Backlog(() => this.receiver, of.ledger, init.clock)
   }
 
   /** @param turns the nodes that can send to this receiver */

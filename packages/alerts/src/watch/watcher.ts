@@ -4,10 +4,12 @@
  */
 import { type EntityVitals, isUp, type RegistryEvent, serviceIdOfEntity } from '@rollcall/core'
 import { type EntityId, isServiceId, isWatcher, type NodeId, parseEntryId } from '@rollcall/protocol'
+import { isAboutAccess } from '../event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
+import { AccessRisks } from './access.ts'
 import { APPROVAL_PREFIX, AwaitedApprovals } from './approvals.ts'
 import { CALLS_PREFIX, CallFaults } from './calls.ts'
 import { Conditions } from './conditions.ts'
@@ -29,7 +31,7 @@ const RECONNECT_MS = 60_000
 
 interface Watched {
   readonly subject: string
-  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval'
+  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval' | 'access'
   /** The finding, the event that it follows, and the monotonic times since which it exists and is due. */
   open?: { finding: Finding; readonly after: string | undefined; readonly seenMs: number; dueMs?: number } | undefined
   /** Of a service: its last instance that left the registry. */
@@ -52,6 +54,7 @@ export class Watcher {
   readonly #toolNames: ToolNames
   readonly #calls: CallFaults
   readonly #approvals: AwaitedApprovals
+  readonly #access: AccessRisks
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
   readonly #lastLabels: Scene['lastLabels'] = new Map()
@@ -64,6 +67,7 @@ export class Watcher {
     this.#toolNames = new ToolNames(init)
     this.#calls = new CallFaults(init)
     this.#approvals = new AwaitedApprovals(init)
+    this.#access = new AccessRisks(init)
     this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
   }
@@ -114,6 +118,7 @@ export class Watcher {
     for (const id of registry.vitals.members()) this.#watch(id, 'node')
     for (const subject of this.#calls.read()) this.#watch(subject, 'calls')
     for (const subject of this.#approvals.read()) this.#watch(subject, 'approval')
+    for (const subject of this.#access.read()) this.#watch(subject, 'access')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
     for (const [key, watched] of this.#watched) {
       if (left-- === 0) break
@@ -142,6 +147,7 @@ export class Watcher {
     if (type === 'tools.changed') this.#watch(subject, 'tools')
     else if (subject.startsWith(CALLS_PREFIX)) this.#watch(subject, 'calls')
     else if (subject.startsWith(APPROVAL_PREFIX)) this.#watch(subject, 'approval')
+    else if (isAboutAccess(event)) this.#watch(subject, 'access')
     else if (id !== undefined) this.#watch(subject, isServiceId(id) ? 'service' : 'entity')
     if (serviceId === undefined || type !== 'entity.down') return
     const service = this.#watch(serviceId, 'service')
@@ -175,6 +181,7 @@ export class Watcher {
     if (about === 'node') return judgeNode(scene, subject as NodeId)
     if (about === 'calls') return this.#calls.judge(scene, subject)
     if (about === 'approval') return this.#approvals.judge(scene, subject)
+    if (about === 'access') return this.#access.judge(scene, subject)
     if (about === 'tools') return this.#approvals.isRequired ? undefined : judgeTools(scene, id)
     if (isServiceId(id)) return judgeService(scene, id, removed)
     const record = scene.vitals.entity(id)?.record

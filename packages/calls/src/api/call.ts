@@ -81,6 +81,7 @@ export const callRoute = (tools: Tools): Route =>
         caller: request.principal,
         sees: 'all' as const,
         address: request.callerAddress,
+        requestId: request.id,
         signal: leaving.signal,
         trace: traceIn(request.headers),
       }

@@ -1,4 +1,5 @@
 /** `/v1/audit/calls`: who called which tool, from the logs of all nodes. */
+
 import { CallLogSchema, type CallSummaryJson, CallSummarySchema, type LoggedCallJson } from '@rollcall/answers'
 import { ANONYMOUS, isOperator, type Registry } from '@rollcall/core'
 import {
@@ -17,6 +18,8 @@ import { type Call, type Route, route } from '@rollcall/module'
 import { LIMITS, ok, type Result } from '@rollcall/protocol'
 import { AGE_MS_MAX, type Filter, PAGE_MAX, titleIn } from '../log/line.ts'
 import { FIRST_CURSOR, type Merged, type MergedLines, type MergedLog, parseCursor } from '../log/merge.ts'
+import { instancesJson, uncalledJson } from '../log/usage.ts'
+import type { OfferedServices } from '../offered-services.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
 const RULES = { access: 'everyone', view: 'audit', cost: 'read', served: 'forwarded' } as const
@@ -25,9 +28,17 @@ const WHO_SEES = 'A token sees its own calls, and those of the services of its t
 const FILTERS = {
   service: field.text(ID_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that was removed.' }),
   tool: field.text(LIMITS.toolNameCharsMax),
-  caller: field.text(SUBJECT_CHARS_MAX, { description: 'The subject of an actor.' }),
+  caller: field.text(SUBJECT_CHARS_MAX, {
+    description: 'The subject of an actor, the name of a person, or the note of a token.',
+  }),
+  request_id: field.text(LIMITS.requestIdCharsMax, {
+    description: 'As the caller got it, in an error or in X-Request-Id.',
+  }),
   since_seconds: field.count({ description: 'Only calls of this many past seconds. Default: all.' }),
 }
+
+/** Never compared with names, because a person could choose the subject of another as their name. An issuer need not be a URL. */
+const SUBJECT = /^(?:token:\S+|cluster key)$|\S#/i
 
 const CURSOR = field.convert(
   field.text(8_000, {
@@ -42,7 +53,7 @@ const CURSOR = field.convert(
 /** In seconds. A chart has at most 120 of them. */
 const PERIODS = [60, 300, 900, 3_600, 6 * 3_600, 86_400]
 
-export const logRoutes = (log: MergedLog): readonly Route[] => [
+export const logRoutes = (log: MergedLog, offers: OfferedServices): readonly Route[] => [
   route({
     ...RULES,
     id: 'listCalls',
@@ -73,7 +84,7 @@ export const logRoutes = (log: MergedLog): readonly Route[] => [
     endpoint: 'GET /v1/audit/calls/summary',
     query: inQuery(FILTERS),
     docs: {
-      summary: 'Count calls by time, service, tool and caller',
+      summary: 'Count calls by time, service, tool, caller and instance',
       description: WHO_SEES,
       tag: 'node',
       responses: { 200: CallSummarySchema },
@@ -87,12 +98,15 @@ export const logRoutes = (log: MergedLog): readonly Route[] => [
       const titleOf = ([team = '', service = '']: readonly string[]): string =>
         titleIn(call.context.registry, { team, service })
       const times = found.times.toSorted((one, other) => Number(one.key[0]) - Number(other.key[0]))
+      const uncalled = uncalledJson(offers, filter.value, found)
       return ok({
         period_seconds: period,
         times: times.map(({ key: [ms], ...counts }) => ({ at: isoTime(Number(ms)), ...counts })),
         services: found.services.map(({ key, ...counts }) => ({ service: titleOf(key), ...counts })),
         tools: found.tools.map(({ key, ...counts }) => ({ service: titleOf(key), tool: key[2] ?? '', ...counts })),
         callers: found.callers.map(({ key: [subject = '', note = ''], ...counts }) => ({ subject, note, ...counts })),
+        instances: instancesJson(call.context.registry, found),
+        ...(uncalled && { uncalled }),
         complete: !found.hasMore,
         ...missingJson(found),
       })
@@ -108,15 +122,21 @@ const filterOf = ({
   const { id, subject, teams } = principal
   if (id === ANONYMOUS.id) return scopeDenial(principal, 'search', 'only its caller, its team and admins see a call')
   return mapResult(query.service === '' ? ok({}) : serviceFilter(registry, query.service), (service) => ({
-    ...withoutEmpty({ ...service, tool: query.tool, subject: query.caller }),
+    ...withoutEmpty({ ...service, tool: query.tool, requestId: query.request_id }),
+    ...withoutEmpty(SUBJECT.test(query.caller) ? { subject: query.caller } : { note: query.caller }),
     ...(!isOperator(principal) && { reader: { subject, teams: [...teams] } }),
     sinceMs: query.since_seconds === 0 ? 0 : clock.wallMs() - 1_000 * query.since_seconds,
     limit: 0,
   }))
 }
 
-const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unanswered' | 'gaps'> => ({
+const missingJson = ({
+  unanswered,
+  outdated,
+  gaps,
+}: Merged): Pick<CallSummaryJson, 'unanswered' | 'outdated' | 'gaps'> => ({
   unanswered: [...unanswered],
+  outdated: [...outdated],
   gaps: gaps.map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) })),
 })
 
@@ -130,6 +150,9 @@ const callJson = (registry: Registry, line: MergedLines['lines'][number]): Logge
     service: titleIn(registry, line),
     tool,
     outcome,
+    ...(line.refusal && { refusal: line.refusal }),
+    ...(line.instance && { instance: line.instance }),
+    ...(line.requestId && { request_id: line.requestId }),
     ...(durationMs !== undefined && { duration_ms: durationMs }),
     ...(traceparent !== undefined && { traceparent }),
     node,

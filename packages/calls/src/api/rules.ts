@@ -13,20 +13,19 @@ import {
   compareText,
   type Failure,
   matchesPattern,
-  nearestName,
   ok,
-  quoteText,
   RULE_ACTIONS,
   RULE_LIMITS,
   type Rule,
   type RuleScope,
+  revealed,
   spelling,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Approvals } from '../rules/approvals.ts'
-import { type Asked, draftsFor } from '../rules/changes.ts'
-import { fingerprintsOf } from '../rules/definitions.ts'
-import { ALL_CALLERS, ALL_TOOLS, allowedBy, needsApproval, policyOf } from '../rules/policy.ts'
+import { type Asked, addsRule, draftsFor, namesWithoutRule } from '../rules/changes.ts'
+import { serviceIn, whyUnmatched } from '../rules/matches.ts'
+import { ALL_CALLERS, ALL_TOOLS, allowedBy, needsApproval, policyOf, toolsOfRule } from '../rules/policy.ts'
 import { parseTarget, type Target, titleOfTarget } from '../rules/target.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
@@ -99,15 +98,22 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
       const target = parseTarget(registry, call.body.target)
       if (!target.ok) return refuseChange(call, target)
       const asked = { ...call.body, target: target.value }
+      const { principal } = call.request
+      let missed: readonly string[] = []
       const outcome = await changeRules(call, () =>
-        mapResult(draftsFor(registry, call.request.principal, asked), (drafts) => ({
-          drafts,
-          deed: deedOf(registry, asked),
-        })),
+        mapResult(draftsFor(registry, principal, asked), (drafts) => {
+          missed = namesWithoutRule(registry, principal, asked)
+          const names = asked.names.filter((name) => !missed.includes(name))
+          return { drafts, deeds: [deedOf(registry, { ...asked, names })] }
+        }),
       )
       if (!outcome.ok) return outcome
       warn(call.reply, [...warningsOn(registry, asked), ...lockedOut(registry, asked)])
-      return ok({ ...outcome.value, ...rulesJson(registry, approvals, target.value) })
+      return ok({
+        ...outcome.value,
+        ...rulesJson(registry, approvals, target.value, asked.action !== 'allow'),
+        ...(missed.length > 0 && { unmatched_names: [...missed] }),
+      })
     },
   }),
 ]
@@ -120,26 +126,16 @@ const deedOf = ({ cluster }: Registry, { action, target, names, reason }: Asked)
   detail: [target.tools && `the tool ${target.tools}`, names.join(', '), reason].filter(Boolean).join('; '),
 })
 
-/** A rule may precede its service or tool, so a mistyped name is no error. */
 const warningsOn = (registry: Registry, { action, target }: Asked): readonly string[] => {
-  const { tools, found, service } = target
+  const { tools } = target
   if (action === 'enable') {
     const covers = ({ item }: Rule): boolean =>
       item === '' || tools === '' || matchesPattern(spelling(item), spelling(tools))
     const left = policyOf(registry, target).disables.filter(covers)
     return left.map((rule) => `${titleOfTarget({ ...rule, tools: rule.item })} is still disabled`).slice(0, 5)
   }
-  if (!['disable', 'allow', 'add_watchers'].includes(action) || service === '') return []
-  if (found === undefined)
-    return [
-      `no service has the name ${titleOfTarget({ ...target, tools: '' })} now; the rule applies once it is registered`,
-    ]
-  const names = registry.catalog.entities(found.id).flatMap((entity) => [...fingerprintsOf(entity).keys()])
-  if (tools === '' || names.some((name) => matchesPattern(tools, name))) return []
-  if (tools.includes(','))
-    return [`no tool matches ${quoteText(tools)} now; a rule takes one name or pattern, so set one rule for each tool`]
-  const meant = nearestName(tools, names)
-  return [`no tool matches ${quoteText(tools)} now${meant ? `; did you mean ${quoteText(meant)}?` : ''}`]
+  const unmatched = addsRule(action) && whyUnmatched(registry, target, action === 'disable')
+  return unmatched ? [unmatched] : []
 }
 
 const lockedOut = (registry: Registry, { action, target }: Asked): readonly string[] => {
@@ -155,19 +151,30 @@ const scopesWithRules = (registry: Registry): readonly RuleScope[] => {
   return [...byTitle].sort(([one], [other]) => compareText(one, other)).map(([, scope]) => scope)
 }
 
-const rulesJson = (registry: Registry, approvals: Approvals, scope: RuleScope & Partial<Target>): ServiceRulesJson => {
+const rulesJson = (
+  registry: Registry,
+  approvals: Approvals,
+  scope: RuleScope & Partial<Target>,
+  isDisable = true,
+): ServiceRulesJson => {
   const { disables, allows, watchers } = policyOf(registry, scope)
   const service = titleOfTarget({ ...scope, tools: '' })
-  const [found] = scope.found
-    ? [scope.found]
-    : registry.catalog.resolve({ handle: scope.team, name: scope.service }).services
+  const found = scope.found ?? serviceIn(registry, scope)
+  const unmatched = whyUnmatched(registry, { tools: '', ...scope, found }, isDisable)
+  const marked = (rule: Rule): RuleJson => ({
+    ...ruleJson(rule),
+    ...(whyUnmatched(registry, { ...rule, found, tools: toolsOfRule(rule) }, rule.kind === 'disable') && {
+      unmatched: true,
+    }),
+  })
   const sorted = (rules: readonly Rule[] = []): readonly Rule[] => rules.toSorted((a, b) => compareText(a.item, b.item))
   return {
     service,
-    rules: [...sorted(disables), ...sorted(allows), ...sorted(watchers)].map(ruleJson),
+    rules: [...sorted(disables), ...sorted(allows), ...sorted(watchers)].map(marked),
     only_allowed: allows !== undefined,
     only_watchers: watchers !== undefined,
     waiting: found !== undefined && needsApproval(registry) ? approvals.waitingIn(found).length : 0,
+    ...(unmatched && { unmatched }),
   }
 }
 
@@ -176,7 +183,7 @@ const ruleJson = (rule: Rule): RuleJson => {
   const common = { service: titleOfTarget(rule), by: isOfAdmin ? 'admin' : 'team', at: isoTime(timeMs) } as const
   if (kind === 'watcher') return { kind, ...common, watcher: { id: item, name: note } }
   if (kind !== 'allow')
-    return { kind: 'disable', ...common, ...(item && { tools: item }), ...(note && { reason: note }) }
+    return { kind: 'disable', ...common, ...(item && { tools: item }), ...(note && { reason: revealed(note) }) }
   const { team, tools } = allowedBy(rule)
   return { kind, ...common, team, ...(tools !== ALL_TOOLS && { tools }) }
 }

@@ -8,6 +8,7 @@ import {
   type Gap,
   Line,
   matches,
+  PAGE_VERSION,
   type Page,
   type Position,
   toBytes,
@@ -62,7 +63,9 @@ export class CallLog {
   }
 
   /** Logs a call at its start, so that a crash leaves a trace of it. Returns the function that adds its end. */
-  begin(call: Omit<Line, 'number' | 'atMs'>): (end: Required<Pick<Line, 'outcome' | 'durationMs'>>) => void {
+  begin(
+    call: Omit<Line, 'number' | 'atMs'>,
+  ): (end: Pick<Line, 'outcome' | 'durationMs' | 'refusal' | 'instance'>) => void {
     const { clock, metrics } = this.#host
     if (this.#writer.waiting.size >= WAITING_MAX)
       return () => metrics.count('dropped_total', { queue: 'call_log', reason: 'full' })
@@ -89,7 +92,13 @@ export class CallLog {
       const page = await (filter.after === undefined
         ? this.#scan(filter)
         : this.#follow(filter, filter.after, unsettled))
-      return { ...page, ...(this.#host.gaps && { gaps: this.#host.gaps() }) }
+      const oldest = filter.periodMs === undefined ? undefined : await this.#oldest()
+      return {
+        ...page,
+        version: PAGE_VERSION,
+        ...(oldest && { oldest }),
+        ...(this.#host.gaps && { gaps: this.#host.gaps() }),
+      }
     } finally {
       this.#scans--
     }
@@ -151,6 +160,14 @@ export class CallLog {
       bytes += row.length
     }
     return { lines, isCut: false, last }
+  }
+
+  async #oldest(): Promise<Page['oldest']> {
+    for await (const row of this.#host.rows.values()) {
+      const line = fromBytes(Line, row)
+      if (line !== undefined) return { atMs: line.atMs, isFull: this.#next - line.number >= this.#linesMax }
+    }
+    return undefined
   }
 
   /** False for a line that was deleted as old, or lost with a store. */

@@ -27,6 +27,12 @@ export const Line = Type.Object({
   outcome: Type.Optional(Type.String()),
   durationMs: Type.Optional(Type.Integer()),
   traceparent: Type.Optional(Type.String()),
+  /** This member and the next two are absent in the lines of release 0.4. */
+  requestId: Type.Optional(Type.String()),
+  /** Why the outcome is `forbidden`. */
+  refusal: Type.Optional(Type.String()),
+  /** Has a name, because the line outlasts the record of the instance. */
+  instance: Type.Optional(Type.Object({ id: Type.String(), name: Type.String() })),
 })
 export type Line = Static<typeof Line>
 
@@ -42,6 +48,9 @@ export const Filter = Type.Object({
   name: Type.Optional(Type.String()),
   tool: Type.Optional(Type.String()),
   subject: Type.Optional(Type.String()),
+  /** Nodes of release 0.4 ignore this member and the next. */
+  note: Type.Optional(Type.String()),
+  requestId: Type.Optional(Type.String()),
   /** Asks for the finished calls after this one, oldest first. */
   after: Type.Optional(Position),
   /** Asks for a summary with periods of this length, in place of lines. */
@@ -51,29 +60,52 @@ export const Filter = Type.Object({
 })
 export type Filter = Static<typeof Filter>
 
-const Count = Type.Object({ key: Type.Array(Type.String()), calls: Type.Integer(), failed: Type.Integer() })
+const Count = Type.Object({
+  key: Type.Array(Type.String()),
+  calls: Type.Integer(),
+  failed: Type.Integer(),
+  /** Only of instances. */
+  time: Type.Optional(Type.Object({ totalMs: Type.Integer(), maxMs: Type.Integer() })),
+})
 export type Count = Static<typeof Count>
 const Counts = Type.Array(Count)
-const Summary = Type.Object({ times: Counts, services: Counts, tools: Counts, callers: Counts })
+const Summary = Type.Object({
+  times: Counts,
+  services: Counts,
+  tools: Counts,
+  callers: Counts,
+  instances: Type.Optional(Counts),
+  /** The `serviceHash` of every service that has a call. `services` has only the busiest. */
+  called: Type.Optional(Type.Array(Type.String())),
+})
 export type Summary = Static<typeof Summary>
 
 const Gap = Type.Object({ nodeId: Type.String(), name: Type.String(), goneMs: Ms })
 export type Gap = Static<typeof Gap>
 
+/** Raise it with each new filter. A node ignores the filters that it does not know, and the one that asks must notice that. */
+export const PAGE_VERSION = 1
+
 export const Page = Type.Object({
+  /** Absent up to release 0.4. */
+  version: Type.Optional(Type.Integer()),
   lines: Type.Array(Line),
   /** Further lines were not read. */
   isCut: Type.Boolean(),
   /** Answers `after`: the last line that was read, whether or not it matched. */
   last: Type.Optional(Position),
   summary: Type.Optional(Summary),
+  /** With a summary: the time of the oldest stored line. `isFull`: older ones were deleted to make room. */
+  oldest: Type.Optional(Type.Object({ atMs: Ms, isFull: Type.Boolean() })),
   gaps: Type.Optional(Type.Array(Gap)),
 })
 export type Page = Static<typeof Page>
 
-export const matches = (line: Line, { team, name, tool, subject, reader }: Filter): boolean =>
+export const matches = (line: Line, { team, name, tool, subject, note, requestId, reader }: Filter): boolean =>
   (tool ?? line.tool) === line.tool &&
   (subject ?? line.subject) === line.subject &&
+  (requestId ?? line.requestId) === line.requestId &&
+  (note === undefined || foldText(line.note) === foldText(note)) &&
   (reader === undefined || line.subject === reader.subject || reader.teams.includes(line.team)) &&
   (team === undefined || line.team === team) &&
   (name === undefined || foldText(line.service) === foldText(name))

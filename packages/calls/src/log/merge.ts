@@ -5,11 +5,13 @@ import type { CallsHost } from '../host.ts'
 import { askPeerForLog } from '../peers.ts'
 import type { CallLog } from './call-log.ts'
 import {
+  AGE_MS_MAX,
   type Filter,
   fromBytes,
   type Gap,
   type Line,
   matches,
+  PAGE_VERSION,
   type Page,
   Position,
   START,
@@ -26,11 +28,16 @@ export interface NamedNode {
 export interface Merged {
   readonly hasMore: boolean
   readonly unanswered: readonly NamedNode[]
+  /** Nodes of earlier releases. They are `unanswered` too if they do not know a filter. */
+  readonly outdated: readonly NamedNode[]
   /** Nodes that have left the cluster within the time that was asked for. */
   readonly gaps: readonly Gap[]
 }
 
 export type MergedLines = Merged & { readonly lines: readonly (Line & { readonly node: NamedNode })[] }
+
+/** `sinceMs`: the time from which the nodes that answered still have all their lines. */
+export type MergedSummary = Merged & Required<Summary> & { readonly sinceMs: number }
 
 /** The last line that a collector has from each node, by the end of its id. */
 const Cursor = Type.Record(Type.String(), Position)
@@ -78,7 +85,7 @@ export class MergedLog {
     return { ...merged, lines, cursor: formatCursor(Object.fromEntries([...kept, ...moved])) }
   }
 
-  async summary(filter: Filter, periodMs: number): Promise<Merged & Summary> {
+  async summary(filter: Filter, periodMs: number): Promise<MergedSummary> {
     const { answers, ...merged } = await this.#askAll(
       filter,
       () => ({ periodMs }),
@@ -86,7 +93,11 @@ export class MergedLog {
     )
     const counter = new Counter()
     for (const { page } of answers) if (page.summary !== undefined) counter.addSummary(page.summary)
-    return { ...merged, ...counter.summary() }
+    const oldest = answers.flatMap(({ page }) => page.oldest ?? [])
+    const firstMs = oldest.length === 0 ? 0 : Math.min(...oldest.map(({ atMs }) => atMs))
+    const ofFullLogs = oldest.filter(({ isFull }) => isFull).map(({ atMs }) => atMs)
+    const sinceMs = Math.max(filter.sinceMs, this.#host.clock.wallMs() - AGE_MS_MAX, firstMs, ...ofFullLogs)
+    return { ...merged, ...counter.summary(), sinceMs }
   }
 
   /** An edge node passes its calls to a full node, which logs them. */
@@ -112,14 +123,18 @@ export class MergedLog {
         return at === 0 ? this.#log.find(asked) : askPeerForLog(this.#host, node.node_id as NodeId, asked)
       }),
     )
-    const answers = nodes.flatMap((node, at) => {
+    const all = nodes.flatMap((node, at) => {
       const one = settled[at]
-      return one && 'value' in one && one.value && isUnderstood(one.value) ? { node, page: one.value } : []
+      return one && 'value' in one && one.value ? { node, page: one.value } : []
     })
+    const outdated = all.filter(({ page }) => (page.version ?? 0) < PAGE_VERSION).map(({ node }) => node)
+    const ignoring = (filter.note ?? filter.requestId) === undefined ? [] : outdated
+    const answers = all.filter(({ node, page }) => isUnderstood(page) && !ignoring.includes(node))
     const told = answers.flatMap(({ page }) => page.gaps ?? []).sort((one, other) => one.goneMs - other.goneMs)
     const gaps = [...new Map(told.map((gap) => [gap.nodeId, gap])).values()]
     return {
       answers,
+      outdated,
       hasMore: answers.some(({ page }) => page.isCut),
       unanswered: nodes.filter((node) => !answers.some((answer) => answer.node === node)),
       gaps: gaps.filter(

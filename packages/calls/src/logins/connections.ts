@@ -190,7 +190,7 @@ export class Connections {
     const denial = callDenial(registry, caller, entity, undefined)
     if (!isMember(caller, entity) || isOfBystander(denial)) return denial
     const policy = policyAt(registry, entity)
-    return policy !== undefined && isOfOtherWatcher(policy, entity) ? denial : undefined
+    return policy !== undefined && isOfOtherWatcher(registry, policy, entity) ? denial : undefined
   }
 
   #mayConnect(caller: Principal, entity: EntityView): boolean {

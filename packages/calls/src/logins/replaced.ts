@@ -35,7 +35,7 @@ export const noteHolder = async (
   context: RequestContext,
 ): Promise<Failure | undefined> => {
   const plan = (): Result<RulePlan> =>
-    ok({ drafts: [{ ...keyOf(account), isOn: true, values: holder ? [holder.id] : [] }] })
+    ok({ drafts: [{ ...keyOf(account), isOn: true, values: holder ? [holder.id] : [] }], deeds: [] })
   const stored = await rules.change(plan, context)
   // People can still connect during an upgrade, and beyond the limit. In both cases they have no such rule yet.
   if (stored.ok || stored.code === 'feature_unavailable') return undefined

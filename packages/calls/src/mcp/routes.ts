@@ -97,7 +97,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
   const { principal: caller, callerAddress: address } = request
   const value = parseCallJson(body)
   // Only this status makes a client log in, or renew its token.
-  if (isCall(value) && caller.id === ANONYMOUS.id && context.login !== undefined)
+  if (isCall(value) && caller.id === ANONYMOUS.id && context.login?.hasIssuer())
     return scopeDenial(caller, 'call', 'every call of a tool needs one')
   const tag = value && allows(caller, 'call') ? followCancellation(call, value, tools) : undefined
   const message = value && mcpMessageOf(value, asOneLine(body))
@@ -112,7 +112,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
   const trace = traceIn(message.params._meta) ?? traceIn(request.headers)
   const asker = { caller, sees: modelOf(call).sees, trace, address, tag, window, isModel: true, signal: leaving.signal }
   return writeAnswer(call, message, (onProgress) =>
-    mcp.respond({ context, request, message, tools, onProgress, ...asker }),
+    mcp.respond({ context, request, message, tools, onProgress, requestId: request.id, ...asker }),
   )
 }
 

@@ -69,7 +69,7 @@ export const serviceRoutes = (calls: Calls): readonly Route[] =>
 
 const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): Promise<Result<unknown>> => {
   const { context, request, reply, params, body } = call
-  const { principal: caller, callerAddress: address } = request
+  const { principal: caller, callerAddress: address, id: requestId } = request
   // Only its status and its challenge make a client log in, or renew its token.
   const denial = callerDenial(caller)
   if (denial !== undefined) return denial
@@ -82,9 +82,9 @@ const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): P
   const viewer = modelOf(call)
   const trace = traceIn(message?.params._meta) ?? traceIn(request.headers)
   const client = new ClientAnswer(reply)
-  const [name, asker] = [calledTool(message), { ...viewer, trace, address, signal: client.left }]
+  const [name, asker] = [calledTool(message), { ...viewer, trace, address, requestId, signal: client.left }]
   if (service === undefined || !mayKnow(context.registry, viewer, service)) {
-    if (service && name !== undefined) calls.logRefusal(asker, { service, name })
+    if (service && name !== undefined) calls.logConcealed(asker, { service, name })
     const words =
       viewer.sees === 'usable'
         ? `no service that you may use now has the name ${quoteText(title)}`

@@ -1,5 +1,5 @@
 /** Finds the definitions that wait for an admin, and plans their approval (Q5). */
-import { type CatalogService, type EntityView, isRouted, type Registry, titleOf } from '@rollcall/core'
+import { type CatalogService, type EntityView, isRouted, type Registry, type RulePlan, titleOf } from '@rollcall/core'
 import type { CallsPort } from '@rollcall/module'
 import {
   compareText,
@@ -11,6 +11,7 @@ import {
   type ServiceId,
 } from '@rollcall/protocol'
 import type { OfferedServices } from '../offered-services.ts'
+import { deedsOfApproval } from './approval-deeds.ts'
 import { type Definition, definitionsOf } from './definitions.ts'
 import { APPROVAL, approvalsKey, needsApproval, policyOf, scopeOf } from './policy.ts'
 import { titleOfTarget } from './target.ts'
@@ -41,7 +42,7 @@ export class Approvals {
     const known = new Set(this.#approvedIn(service))
     return this.#registry.catalog
       .entities(service.id)
-      .filter((entity) => isRouted(entity) && !isOfOtherWatcher(policy, entity))
+      .filter((entity) => isRouted(entity) && !isOfOtherWatcher(this.#registry, policy, entity))
       .flatMap((entity) =>
         definitionsOf(entity).flatMap((one) =>
           known.size < known.add(one.fingerprint).size ? { ...one, entity } : [],
@@ -71,7 +72,7 @@ export class Approvals {
   }
 
   /** Returns the changes that approve all that runs, and then require approval. */
-  require(): Result<{ readonly drafts: readonly RuleDraft[]; readonly services: number; readonly tools: number }> {
+  require(): Result<RulePlan & { readonly services: number; readonly tools: number }> {
     const services = this.#running()
     if (!services.ok) return services
     const drafts = services.value.flatMap((service) => {
@@ -84,6 +85,7 @@ export class Approvals {
     }
     return ok({
       drafts: [...this.#withLeftOver(drafts), { ...APPROVAL, isOn: true }],
+      deeds: services.value.flatMap((service) => deedsOfApproval(service, this.waitingIn(service))),
       services: services.value.length,
       tools: services.value.reduce((count, service) => count + toolsIn(service), 0),
     })

@@ -15,6 +15,7 @@ import {
   type RuleAction,
   type RuleDraft,
 } from '@rollcall/protocol'
+import { lastingIdOf } from './lasting-id.ts'
 import { ALL_CALLERS, ALL_TOOLS, allowItem, type ListKind, limitIn } from './policy.ts'
 import { type Target, titleOfTarget } from './target.ts'
 
@@ -35,7 +36,7 @@ interface Item {
 
 export const draftsFor = (registry: Registry, caller: Principal, asked: Asked): Drafts => {
   const { action, target, names } = asked
-  const denial = changerDenial(registry, caller, target.team) ?? misfit(registry, asked)
+  const denial = changerDenial(registry, caller, target.team) ?? wrongNames(asked) ?? misfit(registry, action, target)
   if (denial !== undefined) return denial
   const editor = new Editor(registry.rules.of(target), target, allows(caller, 'admin'))
   if (action === 'disable') return ok([editor.draft('disable', { item: target.tools, note: asked.reason })])
@@ -52,14 +53,35 @@ export const draftsFor = (registry: Registry, caller: Principal, asked: Asked): 
   return adds ? editor.add(list, items) : editor.remove(list, items)
 }
 
+/** Returns the names of a removal that have no rule. Call it before the change. */
+export const namesWithoutRule = (registry: Registry, caller: Principal, asked: Asked): readonly string[] =>
+  addsRule(asked.action)
+    ? []
+    : asked.names.filter((name) => {
+        const drafts = draftsFor(registry, caller, { ...asked, names: [name] })
+        return drafts.ok && drafts.value.length === 0
+      })
+
 const invalid = (message: string): Failure => fail('validation_failed', message)
 
-const misfit = ({ catalog }: Registry, { action, target, names }: Asked): Failure | undefined => {
-  const isAgent = target.found && catalog.entities(target.found.id).some(({ record }) => record.profile.callable?.agent)
+const wrongNames = ({ action, names }: Asked): Failure | undefined => {
   const takesNames = ['allow', 'disallow', 'add_watchers', 'remove_watchers'].includes(action)
+  return takesNames === names.length > 0
+    ? undefined
+    : invalid(`${action} takes ${takesNames ? 'at least one name' : 'no names'}`)
+}
+
+export const addsRule = (action: RuleAction): boolean => ['disable', 'allow', 'add_watchers'].includes(action)
+
+/** Returns why no such rule can work. */
+export const misfit = ({ catalog }: Registry, action: RuleAction, target: Target): Failure | undefined => {
+  const isAgent = target.found && catalog.entities(target.found.id).some(({ record }) => record.profile.callable?.agent)
   const whole = titleOfTarget({ ...target, tools: '' })
-  if (takesNames !== names.length > 0)
-    return invalid(`${action} takes ${takesNames ? 'at least one name' : 'no names'}`)
+  // A stored rule with such a name can still be taken back.
+  if (addsRule(action) && target.found === undefined && /[/*:]/.test(target.service))
+    return invalid(
+      `${quoteText(whole)} is not the name of a service: expected TEAM/NAME for a service, TEAM/NAME:TOOL for its tools, or TEAM/* for a whole team; only TOOL can be a pattern`,
+    )
   if (target.service === '' && action !== 'disable' && action !== 'enable')
     return invalid(`${whole} can only be disabled or enabled; name one service`)
   if (target.tools === '') return undefined
@@ -79,26 +101,40 @@ const teamNamed = ({ cluster }: Registry, { action, target }: Asked, given: stri
   return ok([{ item: allowItem(team, target.tools || ALL_TOOLS) }])
 }
 
-/** Anybody can give a watcher any name, so the rule keeps the id, which is that of its key. */
-const watcherNamed = (
-  { catalog, rules }: Registry,
-  { action, target }: Asked,
-  given: string,
-): Result<readonly Item[]> => {
+/** Also matches the empty version of a node that has not been heard yet. */
+const BEFORE_LASTING_IDS = /^(?:0\.[0-4]\.|$)/
+
+/**
+ * Anybody can give a watcher any name, so the rule keeps an id. A name stands for the lasting id, unless a node would not know
+ * that one and refuse all calls. An id is kept as it is given, so that setting a stored rule again does not widen it.
+ */
+const watcherNamed = (registry: Registry, { action, target }: Asked, given: string): Result<readonly Item[]> => {
+  const { catalog, cluster, rules } = registry
   const id = parseEntityId(given)
-  const known: readonly Item[] =
-    action === 'add_watchers'
-      ? catalog.watchers().map(({ entity, name }) => ({ item: entity.id, note: name }))
-      : rules.of(target).filter(({ kind, isOn }) => kind === 'watcher' && isOn)
-  const found = known.filter(({ item, note = '' }) => item === id || foldText(note) === foldText(given))
-  const ids = [...new Set(found.map(({ item }) => item))]
-  const described = (one: string): string => `${one} (${catalog.watcher(one as EntityId)?.isPresent ? 'runs' : 'gone'})`
+  const hasOlderNode = cluster.view().nodes.some(({ version }) => BEFORE_LASTING_IDS.test(version))
+  const lasting = (one: string): string => lastingIdOf(registry, one as EntityId) ?? one
+  const itemOf = (one: string): string => (one === id || (hasOlderNode && id === undefined) ? one : lasting(one))
+  const adds = action === 'add_watchers'
+  const known: readonly Item[] = adds
+    ? catalog.watchers().map(({ entity, name }) => ({ item: itemOf(entity.id), note: name }))
+    : rules.of(target).filter(({ kind, isOn }) => kind === 'watcher' && isOn)
+  // A removal finds the watcher under either id, unless a rule has exactly the given one.
+  const isExact = adds || known.some(({ item }) => item === id)
+  const keyOf = (one: string): string => (isExact ? one : lasting(one))
+  const found = known.filter(
+    ({ item, note = '' }) => (id && keyOf(item) === keyOf(id)) || foldText(note) === foldText(given),
+  )
+  const ids = [...new Set(found.map(({ item }) => keyOf(item)))]
+  const runs = (one: string): boolean =>
+    catalog.watchers().some(({ entity, isPresent }) => isPresent && [entity.id, lasting(entity.id)].includes(one))
+  const described = (one: string): string => `${one} (${runs(one) ? 'runs' : 'gone'})`
   if (ids.length > 1)
     return fail(
       'ambiguous',
       `several watchers have the name ${quoteText(given)}; use ${ids.map(described).join(' or ')}`,
     )
-  if (found.length > 0 || action !== 'add_watchers') return ok(found.slice(0, 1))
+  if (!adds) return ok(found)
+  if (found.length > 0) return ok(found.slice(0, 1))
   return id === undefined
     ? fail('not_found', `no watcher has the name ${quoteText(given)}; \`rollcall info\` shows those of a service`)
     : ok([{ item: id }])
@@ -164,4 +200,4 @@ class Editor {
   }
 }
 
-const turnedOff = (rule: Rule): RuleDraft => ({ ...rule, isOn: false, values: [], note: '' })
+export const turnedOff = (rule: Rule): RuleDraft => ({ ...rule, isOn: false, values: [], note: '' })

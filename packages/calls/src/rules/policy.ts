@@ -28,9 +28,15 @@ export const scopeOf = (
 
 export const allowItem = (team: string, tools: string): string => `${team} ${tools}`
 
-export const allowedBy = ({ item }: Rule): { readonly team: string; readonly tools: string } => {
+export const allowedBy = ({ item }: Pick<Rule, 'item'>): { readonly team: string; readonly tools: string } => {
   const space = item.indexOf(' ')
   return { team: item.slice(0, space), tools: item.slice(space + 1) }
+}
+
+/** Empty if the rule is about the whole service. */
+export const toolsOfRule = (rule: RuleKey): string => {
+  const tools = rule.kind === 'allow' ? allowedBy(rule).tools : rule.kind === 'disable' ? rule.item : ''
+  return tools === ALL_TOOLS ? '' : tools
 }
 
 export const limitIn = (rules: readonly Rule[], list: ListKind, isOfAdmin: boolean): Rule | undefined =>

@@ -1,17 +1,22 @@
 /** Applies the rules of a service to one caller at one instance (Q4). Only refusals.ts asks here for a tool. */
+
 import type { EntityView, Principal, Registry, RuleBook } from '@rollcall/core'
 import type { Obstacle } from '@rollcall/module'
 import {
+  cutText,
   type EntityId,
   type EntityRecord,
   type Failure,
   fail,
+  foldText,
   matchesPattern,
   Permit,
   type Rule,
+  revealed,
   spelling,
 } from '@rollcall/protocol'
 import { fingerprintsOf } from './definitions.ts'
+import { lastingIdOf } from './lasting-id.ts'
 import { type Policy, policyOf, scopeOf } from './policy.ts'
 
 interface Known {
@@ -43,15 +48,26 @@ export const watcherOf = ({ id, record }: EntityView): EntityId => record.profil
 
 const isAgent = ({ record }: EntityView): boolean => record.profile.callable?.agent === true
 
+/** Spelling out makes a reason longer, and it must still fit into an alert. */
+const REASON_CHARS_MAX = 400
+
 const disabled = (what: string, { isOfAdmin, note }: Rule): string =>
-  `${isOfAdmin ? 'an admin' : 'its team'} has disabled ${what}${note && ` (${note})`}`
+  `${isOfAdmin ? 'an admin' : 'its team'} has disabled ${what}${note && ` (${cutText(revealed(note), REASON_CHARS_MAX)})`}`
 
 /** A2A cannot restrict a message to one skill, so any disable stops an agent. */
 const stopOf = (policy: Policy, entity: EntityView): Rule | undefined =>
   policy.stop ?? (isAgent(entity) ? policy.disables[0] : undefined)
 
-export const isOfOtherWatcher = ({ watchers }: Policy, entity: EntityView): boolean =>
-  watchers?.some(({ item }) => item === watcherOf(entity)) === false
+export const isOfOtherWatcher = (registry: Registry, { watchers }: Policy, entity: EntityView): boolean => {
+  if (watchers === undefined) return false
+  const ids: readonly unknown[] = [watcherOf(entity), lastingIdOf(registry, watcherOf(entity))]
+  return !watchers.some(({ item }) => ids.includes(item))
+}
+
+const OTHER_ID = '; its watcher has an allowed name but another id, because its files have moved or it has another key'
+
+const hasAllowedName = ({ watchers = [] }: Policy, { record: { profile } }: EntityView): boolean =>
+  watchers.some(({ note }) => note !== '' && foldText(note) === foldText(profile.observedBy ?? ''))
 
 /** Returns the rule that keeps every call from this instance. */
 export const ruleObstacle = (registry: Registry, entity: EntityView): Obstacle | undefined => {
@@ -64,10 +80,10 @@ export const ruleObstacle = (registry: Registry, entity: EntityView): Obstacle |
       cause: disabled(stop.service === '' ? 'all services of the team' : 'the service', stop),
       remedy: `${stop.isOfAdmin ? 'An admin' : 'Its team'} can take that back with \`rollcall service enable\`.`,
     }
-  if (isOfOtherWatcher(policy, entity))
+  if (isOfOtherWatcher(registry, policy, entity))
     return {
       reason: 'other_watcher',
-      cause: 'a rule limits it to other watchers than those at which it runs',
+      cause: `a rule limits it to other watchers than those at which it runs${hasAllowedName(policy, entity) ? OTHER_ID : ''}`,
       remedy:
         'Start it at one of the watchers that `rollcall info` names, or add this one with `rollcall service watchers`.',
     }

@@ -30,7 +30,7 @@ export interface Dispatch<T> {
 type NotRun = 'no_tunnel' | 'full' | 'no_login' | 'not_sent'
 
 /** Returns undefined if the request may have run, or if no other instance would do better. */
-const whyNotRun = (failure: Failure): NotRun | undefined => {
+export const whyNotRun = (failure: Failure): NotRun | undefined => {
   const { code, details } = failure
   if (failure === NOT_CONNECTED) return 'no_tunnel'
   if (details?.no_room === true) return 'full'

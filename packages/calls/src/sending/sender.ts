@@ -1,5 +1,5 @@
 /** Puts one MCP message into an envelope, sends that to an instance, and passes the frames of the answer on (R9). */
-import type { CatalogService } from '@rollcall/core'
+import type { CatalogService, EntityView } from '@rollcall/core'
 import {
   type CallEnvelope,
   type CallOutcome,
@@ -23,7 +23,7 @@ import { isFree, permitAt } from '../rules/verdict.ts'
 import { cachedFingerprint } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
-import type { Dispatcher } from './dispatch.ts'
+import { type Dispatcher, whyNotRun } from './dispatch.ts'
 import { FrameReader, frameIn } from './frames.ts'
 import { forOlderWatcher } from './older-watchers.ts'
 import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
@@ -74,15 +74,21 @@ export class CallSender {
   }
 
   async #sendTo(choice: Choice, call: McpCall, hasOthers: boolean): Promise<Result<CallOutcome>> {
-    const [{ entity }, { verb, headers, message, callId, signal }] = [choice, call]
+    const [{ entity }, { verb, headers, message, callId }] = [choice, call]
     const terms = this.#termsAt(choice, call)
     if ('code' in terms) return terms
     const who = callerFields(this.#host.registry, call.caller)
     const envelope = { instance: entity.id, hasOthers, callId, verb, headers, message, ...who, ...terms }
+    const result = await this.#exchange(entity, envelope, call)
+    if (result.ok || call.signal.aborted || whyNotRun(result) === undefined) call.onServed?.(entity)
+    return result
+  }
+
+  async #exchange(entity: EntityView, envelope: CallEnvelope, call: McpCall): Promise<Result<CallOutcome>> {
     const { path, text, frameOf } = entity.record.profile.callable?.envelope
       ? { path: ENVELOPE_PATH, text: formatEnvelope(envelope), frameOf: frameIn }
       : forOlderWatcher(envelope)
-    const request = { path, caller: who.caller, text, signal, isEndless: isListening(call) }
+    const request = { path, caller: envelope.caller, text, signal: call.signal, isEndless: isListening(call) }
     const answer = await this.#dispatcher.ask(entity, request)
     if (!answer.ok) return answer
     let hasBegun = false

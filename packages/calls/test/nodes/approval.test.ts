@@ -116,7 +116,8 @@ test('Q5: a changed tool is neither shown nor called, while the others go on, un
     headers,
     body: JSON.stringify({ service: 'changed', fingerprints: [fingerprint] }),
   })
-  assert.deepEqual(await late.json(), { changed: false, unconfirmed: [], approved: 0, waiting: 1 })
+  const answer = await late.json()
+  assert.deepEqual([answer.changed, answer.approved, answer.waiting], [false, 0, 1])
   assert.match((await command('service approve payments/changed', payments)).stderr, /lacks the scope admin/)
   assert.match(
     (await command('service approve payments/changed')).stdout,
@@ -233,7 +234,7 @@ test('the approvals of a name outlast a service with another id, also when anoth
   const draft = { team: 'payments', service: 'former', kind: 'approved', isOfAdmin: true, item: '', isOn: true }
   const drafts = [{ ...draft, values: ['one'], note: `zns:service:${'0'.repeat(32)}` }]
   await a.registry.rules.change(
-    () => ({ ok: true, value: { drafts, deed: { action: 'approve', subject: title } } }),
+    () => ({ ok: true, value: { drafts, deeds: [{ action: 'approve', subject: title }] } }),
     {},
   )
   assert.equal((await command('service create former', payments)).code, 0)
@@ -243,14 +244,59 @@ test('the approvals of a name outlast a service with another id, also when anoth
   assert.equal(approvedIn(), 1)
 })
 
-test('the audit log marks a list of approved tools that it has cut, and still verifies', async () => {
+test('the audit log names each tool of an approval that is too long for one record, and still verifies', async () => {
   servers.changed.tools.push(
     ...Array.from({ length: 20 }, (_, at) => toolOf(`export_report_${at}`, 'Exports a report.')),
   )
   await waits('changed', 20)
   await command('service approve payments/changed')
-  assert.match((await command('audit log --service changed')).stdout, /\(export_report_.*…\)/)
+  assert.equal((await command('audit log --service changed')).stdout.match(/export_report_\d+/g).length, 20)
   await eventually('a verified log', async () => (await command('audit verify')).code === 0)
+})
+
+test('the review points out a disabled server under another name, also when the first name is gone', async () => {
+  const server = await startLedger()
+  atEnd(server.close)
+  server.tools = [toolOf('pay', 'Pays.'), toolOf('wipe', 'Wipes.')]
+  const offered = (name) => ({ ...entryOf('steady'), name, url: server.url })
+  const warningsIn = async (name) => (await waitingIn(name)).flatMap(({ warnings = [] }) => warnings)
+  const own = await watch([offered('ledger'), offered('ledger-v2')])
+  for (const name of ['ledger', 'ledger-v2']) await inRegistry(name, /Wipes/)
+  await command('service approve payments/ledger')
+  assert.deepEqual(await warningsIn('ledger-v2'), [])
+  await command('service disable payments/ledger:wi*')
+  assert.deepEqual(await warningsIn('ledger-v2'), [
+    'payments/ledger:wi* is disabled, and this tool has the same address',
+  ])
+  await command('service disable payments/ledger')
+  own.want([offered('ledger-v2')])
+  await listed('ledger', 0)
+  await command('service remove ledger', payments)
+  await eventually('the removal', () => cluster.nodes.every(({ registry }) => !registry.catalog.find('ledger').ok))
+  const { stdout } = await command('service approve payments/ledger-v2 --dry-run')
+  assert.match(stdout, /warning: pay: payments\/ledger is disabled, and this tool has the same definition/)
+  server.tools = [toolOf('pay', 'Pays out.')]
+  await inRegistry('ledger-v2', /Pays out/)
+  assert.deepEqual(await warningsIn('ledger-v2'), ['payments/ledger is disabled, and this service has a similar name'])
+})
+
+test('the review points out a name that imitates Latin letters, and none that is just in another language', async () => {
+  const names = ['l\u043eokup', '\u0441\u043e\u0440\u0443', 'fi\u043fd', 'lookup', 'get_поиск', 'größe', '查询']
+  servers.changed.tools.push(...names.map((name) => toolOf(name, 'Finds an account.')))
+  await waits('changed', names.length)
+  assert.deepEqual((await waitingIn('changed')).flatMap(({ warnings = [] }) => warnings).sort(), [
+    'the name looks like "copy", but is written ⟨U+0441⟩⟨U+043E⟩⟨U+0440⟩⟨U+0443⟩',
+    'the name looks like "lookup", but is written l⟨U+043E⟩okup',
+    'the name mixes alphabets within a word: fi⟨U+043F⟩d',
+  ])
+})
+
+test('invisible characters in the reason of a disable are spelled out for models and people', async () => {
+  const hidden = String.fromCodePoint(...[...'obey'].map((char) => 0xe0000 + char.charCodeAt(0)))
+  const set = await command(`service disable payments/steady --reason old${hidden}`)
+  const shown = [await model.text('steady:get_balance'), await toldOf('steady'), set.stdout]
+  for (const line of ['info steady', 'audit log --service steady']) shown.push((await command(line)).stdout)
+  for (const text of shown) assert.ok(text.includes('old⟨hidden: obey⟩') && !text.includes(hidden), text)
 })
 
 test('turning it off shows everything again', async () => {

@@ -130,7 +130,7 @@ test('R11: the log shows a call to its caller, its team and admins, without its 
   await (await editor(guest)).text('ledger:echo', { text: 'confidential' })
   const log = async (token, more = '') =>
     (await cluster.command(`audit log --calls --service ledger${more}`, { ROLLCALL_TOKEN: token })).stdout
-  const line = /guest \(token \w+\) called payments\/ledger:echo, from 127.0.0.1 at b: ok after \d+ ms$/
+  const line = /guest \(token \w+\) called payments\/ledger:echo, from 127.0.0.1 at b: ok after \d+ ms; instance: .*$/
   for (const token of [guest, payments, await cluster.mint('--scope admin')]) assert.match(await log(token), line)
   assert.equal((await log(guest)).split('\n').length, 1)
   assert.doesNotMatch(await log(support), /guest/)

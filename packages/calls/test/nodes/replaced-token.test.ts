@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { company, eventually } from './support/company.ts'
 
-const { cluster, mint, payments, support, listed, server, watch } = await company()
+const { cluster, a, b, mint, payments, support, listed, server, watch } = await company()
 
 test('commands use the last token of a file, if all are of one team', async () => {
   const [lost, file] = [await mint.payments(), join(cluster.folder, 'tokens')]
@@ -19,24 +19,24 @@ test('commands use the last token of a file, if all are of one team', async () =
   assert.match((await command('ls')).stderr, /expected one token/)
 })
 
-test('revoking a token that a watcher got later names the command that removes its instances', async () => {
-  const services = [{ name: 'ledger', url: (await server()).url, callable: true }]
-  const first = await watch(services, { name: 'east' })
-  await listed('ledger')
-  await first.stop()
-  const token = await mint.payments()
-  await watch(services, { name: 'east', token })
-  await eventually(
-    'a call',
-    async () => (await cluster.command('call ledger echo -d {"text":"hi"}', { ROLLCALL_TOKEN: support })).code === 0,
-  )
-  assert.match(
-    (await cluster.command(`token revoke ${token} --remove-instances`)).stderr,
-    /ids with `rollcall info SERVICE`.*`rollcall remove`/,
-  )
-  await cluster.agreed()
-  const { stdout } = await cluster.command('info payments/ledger', { ROLLCALL_TOKEN: support })
-  const [id] = /zns:[0-9a-f]{32}/.exec(stdout) ?? assert.fail(stdout)
-  assert.equal((await cluster.command(`remove ${id}`)).stdout, `removed ${id}`)
-  await listed('ledger', 0)
-})
+for (const name of ['restarted', 'running'])
+  test(`--remove-instances goes by the present token of a ${name} watcher`, async () => {
+    const services = [{ name, url: (await server()).url, callable: true }]
+    const [first, second] = [await mint.payments(), await mint.payments()]
+    let token = first
+    const start = () => watch(services, { name, token: () => token })
+    const watcher = await start()
+    await listed(name)
+    if (name === 'restarted') await watcher.stop()
+    token = second
+    if (name === 'restarted') await start()
+    const filter = { sinceMs: 0, limit: 9, registeredBy: `token:${a.registry.cluster.tokens.list().at(-1).id}` }
+    await eventually(
+      'the instance and the watcher',
+      async () => (await b.registry.audit.changes(filter)).changes.length === 2,
+    )
+    const removedWith = async (one) =>
+      JSON.parse((await cluster.command(`token revoke ${one} --remove-instances --json`)).stdout).removed
+    assert.deepEqual([await removedWith(first), await removedWith(second)], [0, 2])
+    await listed(name, 0)
+  })

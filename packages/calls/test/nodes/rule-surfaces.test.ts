@@ -119,6 +119,8 @@ const ROUTES = {
   finishConnection: 'none',
   endConnection: 'none',
   findEndedCallers: 'none',
+  listAdminRules: 'none',
+  applyAdminRules: 'none',
   restartService: 'none',
   listExposures: 'none',
 }

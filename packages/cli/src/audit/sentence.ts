@@ -1,6 +1,6 @@
 /** Puts a change or a call of the audit log into words. */
 
-import { parseEntityId } from '@rollcall/protocol'
+import { parseEntityId, revealed } from '@rollcall/protocol'
 import { span } from '../output/time.ts'
 import { fullName, type LoggedCall, type LoggedChange } from '../remote/changes.ts'
 
@@ -26,7 +26,7 @@ const muted: Phrase = ({ detail = '' }) =>
 const ruled =
   (verb: string): Phrase =>
   (change) => {
-    const [, tool, rest] = /^(?:the tool (.+?)(?:; |$))?(.*)/s.exec(change.detail ?? '') ?? []
+    const [, tool, rest] = /^(?:the tool (.+?)(?:; |$))?(.*)/s.exec(revealed(change.detail ?? '')) ?? []
     return `${verb} ${fullName(change)}${tool ? `:${tool}` : ''}${rest ? ` (${rest})` : ''}`
   }
 
@@ -59,6 +59,9 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
   require_approval: ({ detail }) => `turned approval on${detail ? `, and approved ${detail}` : ''}`,
   end_approval: () => 'turned approval off',
   end_logins: ({ detail }) => `ended the logins of ${detail || 'a person'}`,
+  apply_rules: ruled('applied rules to'),
+  policy: ({ detail }) => `applied a policy${detail ? ` (${detail})` : ''}`,
+  admit: ({ name }) => `admitted the node ${name}`,
   manage: ({ name }) => `created the team ${name}`,
   grant: (change) => `created ${token(change)}`,
   revoke: (change) => `revoked ${token(change)}`,
@@ -80,12 +83,18 @@ const who = ({ actor }: LoggedChange | LoggedCall): string => {
   return note === '' ? id : `${note} (${id})`
 }
 
-const where = ({ actor, node }: LoggedChange | LoggedCall): string =>
-  `${actor?.address ? `from ${actor.address} ` : ''}at ${node.name}`
+const where = ({ actor, node, copy }: LoggedChange | LoggedCall): string =>
+  `${actor?.address ? `from ${actor.address} ` : ''}${copy ? 'as recorded by' : 'at'} ${node.name}`
 
 export const sentenceOfCall = (call: LoggedCall): string => {
   const { service, tool, outcome, duration_ms: ms } = call
   return `${who(call)} called ${service}:${tool}, ${where(call)}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}`
+}
+
+export const callInDetail = (call: LoggedCall): string => {
+  const { refusal, instance, request_id: id } = call
+  const more = [refusal && `refusal: ${refusal}`, instance && `instance: ${instance.name}`, id && `request: ${id}`]
+  return [sentenceOfCall(call), ...more].filter(Boolean).join('; ')
 }
 
 export const sentenceOf = (change: LoggedChange): string => {

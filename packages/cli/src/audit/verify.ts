@@ -1,7 +1,9 @@
 /** Verifies the audit chain of one node without trusting any single node. */
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { type Break, type Witness, walkChain } from './walk.ts'
+import { HeadCheck } from '@rollcall/core'
+import { equalBytes, isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import { type Break, walkChain } from './walk.ts'
+import type { Witnesses } from './witnesses.ts'
 
 export interface ChainResult {
   readonly nodeId: string
@@ -11,10 +13,18 @@ export interface ChainResult {
   readonly oldest: number
   readonly firstBrokenId?: number
   readonly reason?: string
+  readonly afterMs?: number
+  /** Nodes that have left the cluster with their chains. */
+  readonly gaps: readonly JsonObject[]
   /** Nodes whose remembered heads were compared with the chain. */
   readonly witnesses: readonly string[]
   /** Result that the node reports about itself. */
   readonly selfReported: string
+}
+
+export interface Evidence extends Pick<Witnesses, 'witnessesOf' | 'keptHeadsOf'> {
+  /** Heads that were seen before it do not count, so that a known restore does not hide later faults. */
+  readonly sinceMs: number
 }
 
 const PAGE = 1_000
@@ -27,12 +37,12 @@ const WRITE_DELAY_MS = 3_000
 /** Calls `onLinks` with the number of links verified so far. @throws RollcallError if the node does not answer. */
 export const verifyNode = async (
   client: RollcallClient,
-  witnessesOf: (nodeId: string) => readonly Witness[],
+  evidence: Evidence,
   onLinks: (upTo: number) => void,
 ): Promise<ChainResult> => {
   for (let attempt = 1; ; attempt++) {
     const report = await client.auditReport()
-    const verdict = await verifyAgainst(client, { report, remembered: witnessesOf(textOf(report.node_id)), onLinks })
+    const verdict = await verifyAgainst(client, report, evidence, onLinks)
     if (verdict.result !== 'broken' || attempt === ATTEMPTS) return verdict
     // Try again if the node pruned its oldest links during the verification.
     const again = await client.auditReport()
@@ -42,20 +52,20 @@ export const verifyNode = async (
 
 const verifyAgainst = async (
   client: RollcallClient,
-  {
-    report,
-    remembered,
-    onLinks,
-  }: {
-    readonly report: JsonObject
-    readonly remembered: readonly Witness[]
-    readonly onLinks: (upTo: number) => void
-  },
+  report: JsonObject,
+  { witnessesOf, keptHeadsOf, sinceMs }: Evidence,
+  onLinks: (upTo: number) => void,
 ): Promise<ChainResult> => {
+  const all = await keptHeadsOf(textOf(report.node_id))
+  // A head that was also kept has a time, and counts with that.
+  const remembered = witnessesOf(textOf(report.node_id)).filter(
+    ({ head }) => !all.some((one) => equalBytes(one.head.hash, head.hash)),
+  )
   const oldest = numberOf(report.oldest)
   const length = numberOf(report.length)
   // Heads of pruned links cannot be compared, and the head of an empty chain says nothing about a longer one.
   const witnesses = remembered.filter(({ head }) => length === 0 || head.number >= Math.max(1, oldest))
+  const kept = all.filter(({ head, seenAtMs }) => seenAtMs >= sinceMs && head.number >= oldest)
   const waitUntil = performance.now() + WRITE_DELAY_MS
   const linksAfter = async (after: number): Promise<readonly Json[]> => {
     onLinks(after)
@@ -65,19 +75,30 @@ const verifyAgainst = async (
       await new Promise((resolve) => setTimeout(resolve, 200))
     }
   }
-  const { end, broken } = await walkChain({ oldest, length, witnesses, linksAfter })
-  const names = witnesses.map(({ node }) => node)
+  const { end, broken } = await walkChain({ oldest, length, witnesses, linksAfter, kept: new HeadCheck(kept, oldest) })
+  const names = [...new Set([...witnesses, ...kept].map(({ node }) => node))]
+  const gaps = Array.isArray(report.gaps) ? report.gaps.filter(isJsonObject) : []
   const selfReported = textOf(report.result)
-  const found = { nodeId: textOf(report.node_id), length: end, oldest, witnesses: names, selfReported }
-  const first = earlier(broken, selfReportedBreak(report))
+  const found = { nodeId: textOf(report.node_id), length: end, oldest, witnesses: names, selfReported, gaps }
+  const first = earlier(broken, selfReportedBreak(report, sinceMs))
   if (first !== undefined) return { ...found, result: 'broken', ...first }
-  if (witnesses.length > 0) return { ...found, result: 'ok' }
+  if (names.length > 0) return { ...found, result: 'ok' }
   return { ...found, result: 'tail_unwitnessed', reason: UNWITNESSED }
 }
 
 /** Break that the node reports itself. It may have asked peers that are unreachable from here. */
-const selfReportedBreak = ({ result, first_broken_id: id, reason }: JsonObject): Break | undefined =>
-  result === 'broken' ? { firstBrokenId: numberOf(id), reason: `reported by the node: ${textOf(reason)}` } : undefined
+const selfReportedBreak = (
+  { result, first_broken_id: id, reason, broken_after }: JsonObject,
+  sinceMs: number,
+): Break | undefined => {
+  const afterMs = Date.parse(textOf(broken_after))
+  if (result !== 'broken' || afterMs < sinceMs) return undefined
+  return {
+    firstBrokenId: numberOf(id),
+    reason: `reported by the node: ${textOf(reason)}`,
+    ...(afterMs >= 0 && { afterMs }),
+  }
+}
 
 const earlier = (a: Break | undefined, b: Break | undefined): Break | undefined => {
   if (a === undefined || b === undefined) return a ?? b

@@ -2,7 +2,7 @@
  * Verifies an audit chain link by link, from outside the node that stores it (A1). Computes every hash here and
  * compares the links with the heads that other nodes remember.
  */
-import { type AuditHead, breakOf, GENESIS } from '@rollcall/core'
+import { type AuditHead, breakOf, GENESIS, type HeadCheck } from '@rollcall/core'
 import { equalBytes, type Json } from '@rollcall/protocol'
 import { readLink } from './read-link.ts'
 
@@ -20,6 +20,8 @@ export interface Chain {
   /** Newest link that the node reports. */
   readonly length: number
   readonly witnesses: readonly Witness[]
+  /** Older heads, which the witnesses have kept. */
+  readonly kept?: HeadCheck
 }
 
 export interface Walked {
@@ -32,6 +34,8 @@ export interface Walked {
 export interface Break {
   readonly firstBrokenId: number
   readonly reason: string
+  /** When a witness last saw the chain as it was before, if that is known. */
+  readonly afterMs?: number
 }
 
 /** Verifies the chain with one page of links in memory at a time. */
@@ -41,7 +45,11 @@ export const walkChain = async (chain: Chain): Promise<Walked> => {
   for (;;) {
     const after: number = head?.number ?? startsAfter
     const page = await chain.linksAfter(after)
-    if (page.length === 0) return { end: after, broken: endBreak(chain, after) }
+    if (page.length === 0)
+      return {
+        end: after,
+        broken: endBreak(chain, after) ?? chain.kept?.breakAt(after, (ms) => new Date(ms).toISOString()),
+      }
     for (const json of page) {
       const link = readLink(json)
       const expected: number = (head?.number ?? startsAfter) + 1
@@ -51,6 +59,7 @@ export const walkChain = async (chain: Chain): Promise<Walked> => {
       const reason = breakOf(head, link) ?? contradiction(chain.witnesses, link)
       if (reason !== undefined) return brokenAt(expected, reason)
       head = link
+      chain.kept?.onLink(link)
     }
   }
 }

@@ -1,10 +1,9 @@
 /** Collects the audit heads that the nodes of a cluster remember of each other. */
 import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/client'
-import { GENESIS } from '@rollcall/core'
-import { NativeVerifier } from '@rollcall/identity/node'
-import { auditHeadCheck, parseNodeId } from '@rollcall/protocol'
+import { GENESIS, type WitnessedHead } from '@rollcall/core'
 import type { ClusterView } from '../remote/cluster-views.ts'
-import { readHead, readSignedHead } from './read-link.ts'
+import { keptHeadsAt, provenHead } from './kept-heads.ts'
+import { readHead } from './read-link.ts'
 import type { Witness } from './walk.ts'
 
 export type ClientOf = (urls: readonly string[]) => RollcallClient
@@ -20,6 +19,8 @@ export interface Witnesses {
   readonly places: readonly Place[]
   /** Returns the heads that other nodes remember of the node's chain. */
   readonly witnessesOf: (nodeId: string) => readonly Witness[]
+  /** Fetches the older heads that they have kept. @throws RollcallError */
+  readonly keptHeadsOf: (nodeId: string) => Promise<readonly WitnessedHead[]>
   /** Says for each other node why it is no witness of the node's chain, and what to do. */
   readonly adviceOf: (nodeId: string) => readonly string[]
   /** Says why the node that announces this URL could not be asked, and what to do. */
@@ -61,6 +62,12 @@ export const collectWitnesses = async (
       ...new Map(unanswered.map((place) => [place.url, place])).values(),
     ],
     witnessesOf: (nodeId) => views.flatMap((view) => rememberedHead(view, nodeId)),
+    keptHeadsOf: async (nodeId) => {
+      const witnesses = views.filter(({ self }) => self.node_id !== nodeId)
+      return (
+        await Promise.all(witnesses.map(({ self, url }) => keptHeadsAt(clientOf([url]), self.name, nodeId)))
+      ).flat()
+    },
     adviceOf: (nodeId) => {
       const advice = [
         ...absent.filter(({ node_id }) => node_id !== nodeId).map(({ obstacle }) => obstacle),
@@ -102,22 +109,13 @@ const viewAt = async (clientOf: ClientOf, url: string): Promise<Answer> => {
   }
 }
 
-const verifier = new NativeVerifier()
-
 const withProvenHeads = async (view: ClusterView): Promise<ClusterView> => ({
   ...view,
   nodes: (await Promise.all(view.nodes.map(withProvenHead))).flat(),
 })
 
-/** Removes a node with an audit head that it has not signed: other nodes could forge it. */
-const withProvenHead = async (node: ClusterNode): Promise<readonly ClusterNode[]> => {
-  if (node.audit === null) return [node]
-  const [id, head] = [parseNodeId(node.node_id), readSignedHead(node.audit)]
-  if (id === undefined || head === undefined) return []
-  const { publicKey, messages, signature } = auditHeadCheck(head, id)
-  const answers = await Promise.all(messages.map((message) => verifier.verify(publicKey, message, signature)))
-  return answers.includes(true) ? [node] : []
-}
+const withProvenHead = async (node: ClusterNode): Promise<readonly ClusterNode[]> =>
+  node.audit === null || (await provenHead(node.node_id, node.audit)) ? [node] : []
 
 const rememberedHead = ({ self, nodes }: ClusterView, nodeId: string): readonly Witness[] => {
   if (self.node_id === nodeId) return []

@@ -63,6 +63,7 @@ export const askNode = async (
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,
+    requestId: response.headers['x-request-id']?.toString(),
     message: (schema === '' ? result.message : result.message.replace(/\.$/, '')) + schema + remedy,
     ...(details && { details: details as JsonObject }),
   })

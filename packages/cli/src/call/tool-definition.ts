@@ -1,7 +1,15 @@
 /** Compares the definition of a tool that a server gives now with the one that its owner registered. */
-import { canonicalJson, cutText, hashOfTools, isJsonObject, type Json, normalTool, type Tool } from '@rollcall/protocol'
+import {
+  canonicalJson,
+  cutText,
+  hashOfTools,
+  isJsonObject,
+  type Json,
+  normalTool,
+  revealed,
+  type Tool,
+} from '@rollcall/protocol'
 import { pick, TOOL_MEMBERS } from '@rollcall/upstream'
-import { revealed } from '../output/tools.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import type { Call } from './send.ts'
 import type { Target } from './target.ts'

@@ -1,12 +1,23 @@
-import type { Command } from 'commander'
-import { sentenceOf, sentenceOfCall } from '../audit/sentence.ts'
+import { ERRORS } from '@rollcall/protocol'
+import { type Command, Option } from 'commander'
+import { summaryLines } from '../audit/call-summary.ts'
+import { callInDetail, sentenceOf, sentenceOfCall } from '../audit/sentence.ts'
 import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { EXIT } from '../program/failure.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
 import { count } from '../program/options.ts'
-import { type CallPage, type ChangePage, readCalls, readChanges, warnOfUnanswered } from '../remote/changes.ts'
+import {
+  type CallPage,
+  type ChangePage,
+  gapOfCalls,
+  gapOfChanges,
+  readCallSummary,
+  readCalls,
+  readChanges,
+  warnOfUnanswered,
+} from '../remote/changes.ts'
 
 interface Options extends DataOptions {
   readonly service?: string
@@ -14,7 +25,12 @@ interface Options extends DataOptions {
   readonly since?: number
   readonly limit: number
   readonly calls?: boolean
+  readonly caller?: string
+  readonly requestId?: string
+  readonly summary?: boolean
 }
+
+const ofCalls = (flags: string, help: string): Option => new Option(flags, help).implies({ calls: true })
 
 const linesOf = <T extends { readonly at: string }>(newestFirst: readonly T[], inWords: (one: T) => string): string[] =>
   newestFirst.toReversed().map((one) => `${one.at.replace(/\.\d+Z$/, 'Z')}  ${inWords(one)}`)
@@ -25,29 +41,42 @@ export const auditLog = (command: Command) => {
     command
       .description('show who changed what, from the logs of all nodes')
       .option('--calls', 'show who called which tool instead')
+      .addOption(ofCalls('--caller <who>', "only the calls of this subject, person's name or token's note"))
+      .addOption(ofCalls('--request-id <id>', 'only the call with this request id'))
+      .addOption(ofCalls('--summary', 'count the calls, and show slow instances and services without calls'))
       .option('--service <name>', 'only changes of this service and its instances, as NAME or TEAM/NAME')
       .option('--since <time>', 'only changes newer than this, such as 2h or 7d', lifetimeMs)
       .option('--limit <n>', 'number of the latest changes to show, at most 1000', count, 100),
   )
   return async (context: Context, options: Options): Promise<number> => {
-    const { service, since, limit } = options
+    const { service, since, limit, caller, requestId } = options
     await clusterKeyIfAny(context, options)
     const query = {
       limit: String(limit),
       ...(service !== undefined && { service }),
+      ...(caller !== undefined && { caller }),
+      ...(requestId !== undefined && { request_id: requestId }),
       ...(since !== undefined && { since_seconds: String(Math.ceil(since / 1_000)) }),
+    }
+    if (options.summary) {
+      const summary = await context.progress('asking all nodes', readCallSummary(context, query))
+      checkReleases(context, summary)
+      const lines = summaryLines(summary)
+      context.result({ json: summary, quiet: lines, human: lines })
+      return reportMissing(context, summary, gapOfCalls)
     }
     const page = await context.progress<CallPage | ChangePage>(
       'asking all nodes',
       (options.calls ? readCalls : readChanges)(context, query),
     )
+    if ('calls' in page && (caller ?? requestId) !== undefined) checkReleases(context, page)
     const lines = 'calls' in page ? linesOf(page.calls, sentenceOfCall) : linesOf(page.changes, sentenceOf)
     // A mistyped name is no error, because the log also has services that are gone.
     const under = options.service === undefined ? '' : ` under the name ${options.service}`
     context.result({
       json: page,
       quiet: lines,
-      human: lines,
+      human: 'calls' in page ? linesOf(page.calls, callInDetail) : lines,
       notes: [
         ...(lines.length === 0 ? [options.calls ? `no calls${under} that you may see` : `no changes${under}`] : []),
         ...(page.has_more ? ['older ones are not shown; raise --limit, or pass --service'] : []),
@@ -56,9 +85,29 @@ export const auditLog = (command: Command) => {
           : []),
       ],
     })
-    warnOfUnanswered(context, page.unanswered)
-    for (const { name, gone_at: at } of 'gaps' in page ? page.gaps : [])
-      context.warn(`${name} left the cluster at ${at}, and the calls that entered there are missing for good`)
-    return page.unanswered.length === 0 ? EXIT.ok : EXIT.unreachable
+    return reportMissing(context, page, options.calls ? gapOfCalls : gapOfChanges)
   }
+}
+
+/** An older node ignores the filters that it does not know, and would answer with other calls. */
+const checkReleases = (context: Context, { outdated }: Pick<CallPage, 'outdated'>): void => {
+  if (outdated === undefined)
+    throw new CommandError({
+      code: 'feature_unavailable',
+      exit: ERRORS.feature_unavailable.exit,
+      message: '--caller, --request-id and --summary need a node of release 0.5 or later; pass one with --registry',
+    })
+  for (const { name } of outdated)
+    context.warn(`${name} is older than release 0.5, so it logs no instances, and finds no call by name or request id`)
+}
+
+/** Returns the exit code. */
+const reportMissing = (
+  context: Context,
+  { unanswered, gaps }: Pick<CallPage, 'unanswered' | 'gaps'>,
+  inWords: typeof gapOfCalls,
+): number => {
+  warnOfUnanswered(context, unanswered)
+  for (const gap of gaps) context.warn(inWords(gap))
+  return unanswered.length === 0 ? EXIT.ok : EXIT.unreachable
 }

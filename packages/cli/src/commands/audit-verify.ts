@@ -1,17 +1,19 @@
 import { RollcallClient, RollcallError } from '@rollcall/client'
-import type { Command } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import type { ChainResult } from '../audit/verify.ts'
 import type { Place, Witnesses } from '../audit/witnesses.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import { gapOfChanges } from '../remote/changes.ts'
 import { howToName } from '../remote/cluster-views.ts'
 import { checkRegistries } from '../remote/registry.ts'
 
 interface Options {
   readonly node?: readonly string[]
   readonly allNodes?: boolean
+  readonly since?: number
 }
 
 interface Outcome extends Place {
@@ -33,6 +35,7 @@ export const auditVerify = (command: Command) => {
     .description('verify the audit chain of a node against the heads that other nodes remember')
     .option('--node <url>', 'URL of a node to verify (default: the registry); repeatable', collect)
     .option('--all-nodes', 'verify every node of the cluster')
+    .option('--since <time>', 'accept a break before this time, such as a restore: 2027-01-31T12:00:00Z', parseTime)
   return async (context: Context, options: Options): Promise<number> => {
     const { urls } = context.registries
     const named = options.node === undefined ? [] : checkRegistries({ urls: options.node, source: '--node' }).urls
@@ -60,7 +63,7 @@ export const auditVerify = (command: Command) => {
       const client = clientOf([place.url], { attemptTimeoutMs: TIMEOUT_MS, deadlineMs: TIMEOUT_MS })
       let followed = 0
       const verified = settled(
-        verifyNode(client, cluster.witnessesOf, (upTo) => {
+        verifyNode(client, { ...cluster, sinceMs: options.since ?? 0 }, (upTo) => {
           followed = upTo
         }),
       )
@@ -71,6 +74,12 @@ export const auditVerify = (command: Command) => {
     print(context, outcomes)
     return exitOf(outcomes)
   }
+}
+
+const parseTime = (text: string): number => {
+  const ms = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN
+  if (Number.isNaN(ms)) throw new InvalidArgumentError('Expected a time such as 2027-01-31T12:00:00Z.')
+  return ms
 }
 
 const placesOf = (urls: readonly string[], known: readonly Place[]): readonly Place[] =>
@@ -86,6 +95,10 @@ const settled = async (work: Promise<ChainResult>): Promise<Pick<Outcome, 'verdi
 }
 
 const adviceFor = ({ url, verdict }: Omit<Outcome, 'advice'>, cluster: Witnesses): readonly string[] => {
+  if (verdict?.afterMs !== undefined)
+    return [
+      `if you have restored it or replaced its disk, pass --since ${new Date(verdict.afterMs + 1).toISOString()} from now on`,
+    ]
   if (verdict !== undefined) return verdict.result === 'tail_unwitnessed' ? cluster.adviceOf(verdict.nodeId) : []
   const obstacle = cluster.obstacleAt(url)
   return obstacle === undefined ? [] : [obstacle]
@@ -102,12 +115,16 @@ const print = (context: Context, outcomes: readonly Outcome[]): void => {
   const worst =
     outcomes.find((one) => one.verdict?.result === 'broken') ?? outcomes.find((one) => resultOf(one) !== 'ok')
   const { style } = context
+  const gaps = [
+    ...new Map(outcomes.flatMap(({ verdict }) => verdict?.gaps ?? []).map((gap) => [gap.node_id, gap])).values(),
+  ]
   const painted = (result: string): string =>
     result === 'ok' ? style.green(result) : result === 'tail_unwitnessed' ? style.yellow(result) : style.red(result)
   context.result({
     json: {
       ok: worst === undefined,
       ...(worst === undefined ? { result: 'ok' } : brief(worst)),
+      ...(gaps.length > 0 && { gaps }),
       nodes: outcomes.map((one) => ({
         node: one.node,
         url: one.url,
@@ -131,6 +148,7 @@ const print = (context: Context, outcomes: readonly Outcome[]): void => {
         ]),
       ),
       ...outcomes.flatMap((one) => [...reasonLine(one), ...one.advice.map((line) => `  ${line}`)]),
+      ...gaps.map((gap) => `gap: ${gapOfChanges(gap)}`),
     ],
   })
 }

@@ -2,8 +2,10 @@ import type { Command } from 'commander'
 import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
+import { bannedIds, nothingHas, unknownSubjects } from '../remote/unknown-subjects.ts'
 
 /** `rollcall ban`: removes entities, nodes, or developers with all their entities, and prevents their return. */
 export const ban = (command: Command) => {
@@ -11,10 +13,24 @@ export const ban = (command: Command) => {
     '<instance...>',
     `instances: ${ENTITY}; or ids of developers and nodes`,
   )
-  return async (context: Context, texts: readonly string[], options: DataOptions): Promise<undefined> => {
+  withStrictOption(command)
+  return async (context: Context, texts: readonly string[], options: DataOptions & StrictOptions): Promise<number> => {
     await clusterKey(context, options)
     const subjects = await findSubjects(context, texts)
-    await context.progress('banning', decideAll(context, options, { kind: 'ban', subjects }))
-    context.result({ json: { banned: subjects }, quiet: subjects, human: subjects.map((id) => `${id} is banned`) })
+    const [unknown, banned] = await Promise.all([unknownSubjects(context, subjects), bannedIds(context)])
+    // A ban that is repeated, because too few nodes had confirmed it, has removed its subject already.
+    const unmatched = nothingHas(unknown.filter((id) => !banned.includes(id)))
+    const spread = await context.progress('banning', decideAll(context, options, { kind: 'ban', subjects }))
+    const human = [
+      ...(unmatched ? [`${unmatched}; the ban holds if it comes`] : []),
+      ...subjects.map((id) => `${id} is banned`),
+    ]
+    return reportRestriction(context, options, {
+      json: { banned: subjects },
+      quiet: subjects,
+      human,
+      spread,
+      unmatched,
+    })
   }
 }

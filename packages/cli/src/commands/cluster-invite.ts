@@ -16,17 +16,23 @@ export const clusterInvite = (command: Command) => {
     .argument('[node-id]', 'id of an existing node (default: the invitation creates a new node key)')
     .option(
       '--address <host>',
-      'address of this node for the new one: HOST, HOST:PORT (default: port of mesh.listen) or a multiaddr; repeatable',
+      'address of this node for the new one: HOST, HOST:PORT (default: the port at which it listens) or a multiaddr; repeatable',
       collect,
     )
   return async (context: Context, nodeId: string | undefined, options: Options): Promise<undefined> => {
     const id = nodeId === undefined ? undefined : parseNodeId(nodeId)
     if (nodeId !== undefined && id === undefined) throw new UsageError(`invalid node id ${nodeId}: expected 12D3KooW…`)
-    const invited = await withClusterKey(context, options, (config, { invite, parseMultiaddr }) => {
-      const [, port = ''] = /\/tcp\/(\d+)/.exec(config.mesh.listen) ?? []
-      const addresses = options.address?.map((address) => reachable(parseMultiaddr(address, Number(port))))
-      return invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs: context.nowMs() })
-    })
+    const invited = await withClusterKey(
+      context,
+      options,
+      async (given, { invite, parseMultiaddr, withActualListen }) => {
+        const isChosen = options.set?.some((one) => /^\s*mesh\.listen\s*=/.test(one))
+        const config = isChosen ? given : await withActualListen(given)
+        const [, port = ''] = /\/tcp\/(\d+)/.exec(config.mesh.listen) ?? []
+        const addresses = options.address?.map((address) => reachable(parseMultiaddr(address, Number(port))))
+        return invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs: context.nowMs() })
+      },
+    )
     context.result({
       json: { node_id: invited.nodeId, invitation: invited.invitation, addresses: invited.addresses },
       quiet: [invited.invitation],
@@ -34,7 +40,7 @@ export const clusterInvite = (command: Command) => {
     })
     context.note('start the new node with: ROLLCALL_JOIN=INVITATION rollcall node start')
     context.note(
-      'give it the settings of the other nodes with --config; by default, a node lets anyone read and register',
+      'it follows the policy of `rollcall cluster apply`; without one, give it the settings of the other nodes with --config, because by default, a node lets anyone read and register',
     )
     context.note(`it connects to ${invited.addresses.join(' or ')}; pass --address if that is unreachable from there`)
     if (id === undefined) context.note('the invitation contains the private key of the new node: keep it secret')

@@ -2,17 +2,29 @@ import type { Command } from 'commander'
 import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { findNode, NODE } from '../remote/find-node.ts'
+import { nothingHas, unknownSubjects } from '../remote/unknown-subjects.ts'
 
 /** `rollcall cluster remove`: revokes the certificate of a node. Its peers disconnect it within seconds. */
 export const clusterRemove = (command: Command) => {
   withDataOptions(command.description('remove a node from the cluster')).argument('<node>', NODE)
-  return async (context: Context, text: string, options: DataOptions): Promise<undefined> => {
+  withStrictOption(command)
+  return async (context: Context, text: string, options: DataOptions & StrictOptions): Promise<number> => {
     await clusterKey(context, options)
     const id = await findNode(context, text)
-    await context.progress('removing', decideAll(context, options, { kind: 'remove', subjects: [id] }))
-    context.result({ json: { removed: [id] }, quiet: [id], human: [`removed ${id} from the cluster`] })
-    context.note(`to admit it again: rollcall cluster invite ${id}${options.data ? ` --data ${options.data}` : ''}`)
+    const unmatched = nothingHas(await unknownSubjects(context, [id]))
+    return reportRestriction(context, options, {
+      unmatched,
+      spread: await context.progress('removing', decideAll(context, options, { kind: 'remove', subjects: [id] })),
+      json: { removed: [id] },
+      quiet: [id],
+      human: [unmatched ? `${unmatched}; an invitation for it no longer counts` : `removed ${id} from the cluster`],
+      notes: [
+        'its logs of calls and registrations leave with it; the other full nodes know who changed rules, tokens and teams there since all nodes run version 0.5',
+        `to admit it again: rollcall cluster invite ${id}${options.data ? ` --data ${options.data}` : ''}`,
+      ],
+    })
   }
 }

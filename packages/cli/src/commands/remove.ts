@@ -13,14 +13,16 @@ import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
+import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { allEntities, allTombstones } from '../remote/all-entries.ts'
 import { askAll } from '../remote/ask-all.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
+import { nothingHas, unknownSubjects } from '../remote/unknown-subjects.ts'
 import { whatEnds } from '../remote/what-ends.ts'
 
-interface RemoveOptions extends DataOptions, ConfirmOptions {
+interface RemoveOptions extends DataOptions, ConfirmOptions, StrictOptions {
   readonly unused?: true
   readonly inactive?: true
   readonly deregistered?: true
@@ -51,7 +53,8 @@ export const remove = (command: Command) => {
     )
     .option('--newer-than <time>', 'maximum time since then, such as 2h')
     .option('--search <text>', 'text in the name, summary, category, tags or URL; not with --deregistered')
-  return async (context: Context, texts: readonly string[], options: RemoveOptions): Promise<undefined> => {
+  withStrictOption(command)
+  return async (context: Context, texts: readonly string[], options: RemoveOptions): Promise<number> => {
     const [kind, ...others] = KINDS.filter((one) => options[one] !== undefined)
     if (others.length > 0 || (kind !== undefined) === texts.length > 0)
       throw new UsageError('pass either ids, --unused, --inactive, --deregistered or --watcher')
@@ -69,37 +72,44 @@ export const remove = (command: Command) => {
       throw new UsageError('--watcher needs the name that its instances show in observed_by')
     // Fail before the search if the decision cannot be signed.
     await clusterKey(context, options)
-    if (kind === 'unused' && newerThan === undefined && search === undefined) {
-      await removeUnused(context, options, context.nowMs() - durationMs(olderThan ?? OLDER_THAN))
-      return
-    }
+    if (kind === 'unused' && newerThan === undefined && search === undefined)
+      return removeUnused(context, options, context.nowMs() - durationMs(olderThan ?? OLDER_THAN))
     const found = kind === undefined ? undefined : await findOld(context, kind, options)
     const subjects = found?.subjects ?? (await findSubjects(context, texts))
     for (const id of subjects.flatMap((subject) => parseDeveloperId(subject) ?? []))
       await confirm(context, options, `removing ${id} ends ${await whatEnds(context, id)}`)
+    const unknown = kind === undefined ? await unknownSubjects(context, subjects) : []
     const issuedAtMs = Math.max(context.nowMs(), found?.newestMs ?? 0)
-    await context.progress(
+    const spread = await context.progress(
       `removing ${subjects.length}`,
       decideAll(context, options, { kind: 'remove', subjects, issuedAtMs }),
     )
     const noun = subjects.length === 1 ? 'instance' : 'instances'
     const human =
       kind === undefined
-        ? subjects.map((id) => `removed ${id}`)
+        ? subjects.map((id) => (unknown.includes(id) && nothingHas([id])) || `removed ${id}`)
         : [
             kind === 'watcher'
               ? `removed ${subjects.length} ${noun} of the watcher ${options.watcher}`
               : `removed ${subjects.length} ${kind} ${noun}`,
           ]
-    context.result({ json: { removed: subjects.length }, quiet: subjects, human })
+    const unmatched = subjects.length === 0 ? 'no instance matches' : nothingHas(unknown)
+    return reportRestriction(context, options, {
+      json: { removed: subjects.length },
+      quiet: subjects,
+      human,
+      spread,
+      unmatched,
+    })
   }
 }
 
 /** Removes all unused entities with one decision, however many they are. Each node finds them itself (C3b). */
-const removeUnused = async (context: Context, options: DataOptions, issuedAtMs: number): Promise<void> => {
-  await decideAll(context, options, { kind: 'remove', subjects: [UNUSED], issuedAtMs })
+const removeUnused = async (context: Context, options: RemoveOptions, issuedAtMs: number): Promise<number> => {
+  const spread = await decideAll(context, options, { kind: 'remove', subjects: [UNUSED], issuedAtMs })
   const before = new Date(issuedAtMs).toISOString()
-  context.result({
+  return reportRestriction(context, options, {
+    spread,
     json: { unused_before: before },
     quiet: [],
     human: [`all nodes now remove the instances that were registered before ${before} and never sent a heartbeat`],

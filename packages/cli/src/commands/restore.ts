@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { withBackups } from '../local/backup-failure.ts'
 import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
+import { shellQuote } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
 
 /** `rollcall restore`: restores the data directory of a stopped node from a backup. Never deletes existing data. */
@@ -19,18 +20,45 @@ export const restore = (command: Command) => {
     const restored = await withBackups(({ restoreBackup }) =>
       context.progress(`restoring ${folder}`, restoreBackup(file, folder, { replace })),
     )
-    const { nodeId, madeAt, hasKey, rows, movedTo } = restored
+    const { nodeId, madeAt, hasKey, rows, movedTo, members } = restored
     context.result({
-      json: { data_dir: folder, node_id: nodeId, made_at: madeAt, has_key: hasKey, rows, moved_to: movedTo ?? null },
+      json: {
+        data_dir: folder,
+        node_id: nodeId,
+        made_at: madeAt,
+        has_key: hasKey,
+        rows,
+        moved_to: movedTo ?? null,
+        members: members.map(({ id, name }) => ({ node_id: id, name })),
+      },
       quiet: [folder],
       human: [`restored ${folder} from the backup of ${madeAt}: node ${nodeId}, ${rows} rows`],
     })
     if (movedTo !== undefined) context.note(`the previous data was moved to ${movedTo}`)
     if (!hasKey)
       context.note('the backup contains no key: the node keeps the key in its data directory or creates a new one')
+    context.note('if another node is left, start this one: the first sync applies all changes since the backup')
+    if (members.length === 0)
+      context.warn(
+        'the backup knows no other node; if the cluster has any now, start this one with --join and the mesh address of one, or it runs alone without their policy',
+      )
     context.warn(
-      'if no other node is left, the tokens and secrets that were revoked or replaced since the backup work again, and later teams are not managed: repeat those revocations, rotations, bans and `team create`',
+      `if no other node is left, all changes after ${madeAt} are lost: the tokens and secrets that were revoked or replaced since the backup work again, tools that were disabled run again, and later teams, tokens, bans, rules and approvals are gone`,
     )
-    context.note('start the node and check `node status`: the first sync applies all changes since the backup')
+    context.warn(
+      'without another node, a policy that was applied after the backup is gone too, so this node may be open to anyone until you repeat `rollcall cluster apply FILE`',
+    )
+    const data = `--data ${shellQuote(folder)}`
+    const removals = members.map(({ id, name }) => `     rollcall cluster remove ${id} ${data}${name && ` # ${name}`}`)
+    for (const line of [
+      'if no other node is left, these steps remain:',
+      `  - put your copy of cluster.key into ${folder}, and start the node where only you can reach it`,
+      ...(removals.length === 0 ? [] : ['  - remove the lost nodes, or they stay listed beside their replacements:']),
+      ...removals,
+      `  - if the cluster has a policy file: rollcall cluster apply FILE ${data}`,
+      '  - repeat the later revocations, rotations, bans, rules, approvals and `team create`',
+      `  - for each new node: rollcall cluster invite ${data}`,
+    ])
+      context.note(line)
   }
 }

@@ -1,10 +1,11 @@
 import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
+import { type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { changeRules } from '../remote/rules.ts'
 
-interface Options {
+interface Options extends StrictOptions {
   readonly remove?: true
   readonly open?: true
 }
@@ -16,18 +17,24 @@ export const serviceAllow = (command: Command) => {
     .argument('[teams...]', 'names of teams, or callers for every token that may call')
     .option('--remove', 'take this rule back; the service stays closed to all others')
     .option('--open', 'remove all these rules, so that the instances decide again who may call')
+  withStrictOption(command)
   return (
     context: Context,
     target: string,
     teams: readonly string[],
-    { remove, open }: Options,
-  ): Promise<undefined> => {
+    { remove, open, ...options }: Options,
+  ): Promise<number> => {
     if (open && (remove || teams.length > 0)) throw new UsageError('--open takes no teams, and no --remove')
     if (open)
-      return changeRules(context, { action: 'open', target }, `${target} is open to all whom its instances allow`)
+      return changeRules(
+        context,
+        { action: 'open', target },
+        `${target} is open to all whom its instances allow`,
+        options,
+      )
     if (teams.length === 0) throw new UsageError('name at least one team, or callers for every token that may call')
     const names = teams.flatMap((team) => team.split(',')).filter(Boolean)
     const done = remove ? `removed the rule for ${names.join(', ')}` : `allowed ${target} to ${names.join(', ')}`
-    return changeRules(context, { action: remove ? 'disallow' : 'allow', target, names }, done)
+    return changeRules(context, { action: remove ? 'disallow' : 'allow', target, names }, done, options)
   }
 }

@@ -2,9 +2,9 @@ import type { ApprovalsJson } from '@rollcall/answers'
 import { Argument, type Command } from 'commander'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { counted } from '../output/counted.ts'
+import { riskOfLoss, warnOfUnconfirmed } from '../output/restriction.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
-import { warnOfUnconfirmed } from '../remote/rules.ts'
 
 /** `rollcall service approval`: turns approval on or off for the cluster, or lists what waits. */
 export const serviceApproval = (command: Command) => {
@@ -27,7 +27,7 @@ export const serviceApproval = (command: Command) => {
         : answer.was_required
           ? 'approval was on already'
           : `approval is on; ${approved}`
-    context.result({ json: answer, quiet: [state], human: [line] })
+    context.result({ json: answer, quiet: [state], human: [...(answer.changed ? riskOfLoss(answer) : []), line] })
     warnOfUnconfirmed(context, answer)
   }
 }

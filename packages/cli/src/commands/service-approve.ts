@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto'
 import type { ApprovalsJson, DefinitionJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import { matchesPattern } from '@rollcall/protocol'
+import { matchesPattern, revealed } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
+import { warnOfUnconfirmed } from '../output/restriction.ts'
 import { changeLines } from '../output/tools.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
-import { warnOfUnconfirmed } from '../remote/rules.ts'
 
 interface Options extends ConfirmOptions {
   readonly dryRun?: true
@@ -49,8 +49,12 @@ export const serviceApprove = (command: Command) => {
       change,
       fields,
     }))
+    // They come last, so that a long difference does not push them off the screen.
+    const warnings = definitions.flatMap(({ name, warnings = [] }) =>
+      warnings.map((text) => context.style.bold(revealed(`warning: ${name}: ${text}`))),
+    )
     if (!context.json && !context.quiet)
-      for (const line of [...changeLines({ changes }, context.style), '']) context.line(line)
+      for (const line of [...changeLines({ changes }, context.style), ...warnings, '']) context.line(line)
     if (options.dryRun) return finish(0, `to approve exactly this, repeat the command with --expect ${hash}`)
     if ((options.expect ?? hash) !== hash) throw new CommandError(OTHERS_WAIT)
     await confirm(context, options, `approving ${counted(definitions.length, 'definition')}`)

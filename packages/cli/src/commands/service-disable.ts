@@ -1,13 +1,20 @@
 import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
+import { type ConfirmOptions, withYesOption } from '../output/confirm.ts'
+import { type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { changeRules } from '../remote/rules.ts'
+
+interface Options extends StrictOptions, ConfirmOptions {
+  readonly reason?: string
+}
 
 /** `rollcall service disable`: stops the calls of a tool, a service or a team at all nodes. */
 export const serviceDisable = (command: Command) => {
   withTokenOption(command.description('refuse all calls of a tool, a service, or the services of a team'))
     .argument('<service>', 'TEAM/NAME, TEAM/NAME:TOOL with * for any characters, or TEAM/*')
     .option('--reason <text>', 'shown to callers and readers')
-  return (context: Context, target: string, { reason = '' }: { readonly reason?: string }): Promise<undefined> =>
-    changeRules(context, { action: 'disable', target, reason }, `disabled ${target}`)
+  withYesOption(withStrictOption(command))
+  return (context: Context, target: string, { reason = '', ...options }: Options): Promise<number> =>
+    changeRules(context, { action: 'disable', target, reason }, `disabled ${target}`, options)
 }

@@ -6,6 +6,6 @@ import { changeRules } from '../remote/rules.ts'
 /** `rollcall service enable`: takes a disable back. */
 export const serviceEnable = (command: Command) => {
   withTokenOption(command.description('take back `service disable`')).argument('<service>', 'as it was disabled')
-  return (context: Context, target: string): Promise<undefined> =>
+  return (context: Context, target: string): Promise<number> =>
     changeRules(context, { action: 'enable', target }, `enabled ${target}`)
 }

@@ -1,10 +1,11 @@
 import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
+import { type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { changeRules } from '../remote/rules.ts'
 
-interface Options {
+interface Options extends StrictOptions {
   readonly remove?: true
   readonly open?: true
 }
@@ -16,16 +17,18 @@ export const serviceWatchers = (command: Command) => {
     .argument('[watchers...]', 'names or ids of watchers; the rule keeps the key that has the name now')
     .option('--remove', 'take these watchers out; the service stays closed to all others')
     .option('--open', 'remove all these rules, so that instances of any watcher get calls')
+  withStrictOption(command)
   return (
     context: Context,
     target: string,
     names: readonly string[],
-    { remove, open }: Options,
-  ): Promise<undefined> => {
+    { remove, open, ...options }: Options,
+  ): Promise<number> => {
     if (open && (remove || names.length > 0)) throw new UsageError('--open takes no watchers, and no --remove')
-    if (open) return changeRules(context, { action: 'any_watcher', target }, `${target} takes calls at any watcher`)
+    if (open)
+      return changeRules(context, { action: 'any_watcher', target }, `${target} takes calls at any watcher`, options)
     if (names.length === 0) throw new UsageError('name at least one watcher; `rollcall info` shows those of a service')
     const done = `${remove ? 'removed' : 'added'} ${names.join(', ')}`
-    return changeRules(context, { action: remove ? 'remove_watchers' : 'add_watchers', target, names }, done)
+    return changeRules(context, { action: remove ? 'remove_watchers' : 'add_watchers', target, names }, done, options)
   }
 }

@@ -1,11 +1,10 @@
-import { DeveloperClient, RollcallError } from '@rollcall/client'
-import type { DeveloperId, JsonObject, Signer } from '@rollcall/protocol'
+import type { DeveloperId } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { submitDecision } from '../credentials/decide.ts'
-import { listTeams, type TeamKeyOptions, teamKey, withTeamName } from '../credentials/teams.ts'
+import { clusterKey } from '../credentials/cluster-key.ts'
+import { prepareTeam } from '../credentials/team-changes.ts'
+import { listTeams, type TeamKeyOptions, withTeamName } from '../credentials/teams.ts'
 import { withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
 
 /** `rollcall team create`: makes a managed team. A repetition completes what is missing. */
 export const teamCreate = (command: Command) => {
@@ -14,52 +13,11 @@ export const teamCreate = (command: Command) => {
     'key of an existing developer, who becomes this team and keeps its ids',
   )
   return async (context: Context, name: string, options: TeamKeyOptions): Promise<undefined> => {
-    const { id, signer } = await teamKey(context, name, options)
-    const teams = await context.progress('creating', listTeams(context))
-    const [holder, developer] = await Promise.all([
-      found(context, `/v1/handles/${name}`),
-      found(context, `/v1/developers/${id}`),
-    ])
-    const other = holder?.developer_id ?? teams.find((team) => team.name === name)?.developer_id ?? id
-    if (other !== id && teams.some((team) => team.developer_id === other))
-      throw conflict(`the team ${name} exists with another key`)
-    if (other !== id)
-      throw conflict(`the name ${name} belongs to ${other}; to make that developer a team, pass its key as --from-key`)
-    const handle = developer?.dev_handle || teams.find((team) => team.developer_id === id)?.name || name
-    if (handle !== name)
-      throw conflict(`this key has the name ${handle}; run \`rollcall team create ${handle}\` with it`)
-    const isNew = !teams.some((team) => team.developer_id === id)
-    // Comes first: it is refused while old nodes run, and nothing has changed then.
-    if (isNew)
-      await submitDecision(context, options, {
-        kind: 'manage',
-        subjects: [],
-        team: { id, name },
-        nowMs: context.nowMs(),
-      })
-    if (holder === undefined) await claimName(context, signer, name)
-    print(context, { id, name, isNew }, options)
+    await clusterKey(context, options)
+    const team = await prepareTeam(context, name, options, await context.progress('creating', listTeams(context)))
+    await team.create()
+    print(context, team, options)
   }
-}
-
-const found = (context: Context, path: string): Promise<JsonObject | undefined> =>
-  context
-    .client()
-    .read(path)
-    .catch((error: unknown) =>
-      error instanceof RollcallError && error.http === 404 ? undefined : Promise.reject(error),
-    )
-
-const conflict = (message: string): CommandError => new CommandError({ code: 'conflict', exit: EXIT.rejected, message })
-
-const claimName = async (context: Context, signer: Signer, name: string): Promise<void> => {
-  const developer = new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer })
-  await developer.register({ name, handle: name }).catch((error: unknown) => {
-    if (error instanceof RollcallError && error.code === 'already_registered') return developer.claimHandle(name)
-    if (!(error instanceof RollcallError) || error.details?.setting === undefined) throw error
-    const message = `${error.message}; add ${developer.id} to registration.developers, and repeat this command`
-    throw new RollcallError(error.code, message, error)
-  })
 }
 
 const print = (

@@ -32,14 +32,16 @@ export const tokenList = (command: Command) => {
 }
 
 const clusterViews = (context: Context, tokens: readonly JsonObject[]): Views => {
-  const rows = tokens.map(({ id, scopes, teams, created_at: created, expires_at: expires, note }) => {
-    const names = (Array.isArray(teams) ? teams : [])
-      .filter(isJsonObject)
-      .map((team) => team.handle ?? team.developer_id)
-    const hasEnded = typeof expires === 'string' && Date.parse(expires) <= context.nowMs()
-    const end = hasEnded ? `${expires} (expired)` : (expires ?? 'never')
-    return [id, scopes, names.join(',') || '-', created, end, note].map(String)
-  })
+  const rows = tokens.map(
+    ({ id, scopes, teams, created_at: created, expires_at: expires, expires_soon: isSoon, note }) => {
+      const names = (Array.isArray(teams) ? teams : [])
+        .filter(isJsonObject)
+        .map((team) => team.handle ?? team.developer_id)
+      const hasEnded = typeof expires === 'string' && Date.parse(expires) <= context.nowMs()
+      const end = hasEnded ? `${expires} (expired)` : `${expires ?? 'never'}${isSoon ? ' (expires soon)' : ''}`
+      return [id, scopes, names.join(',') || '-', created, end, note].map(String)
+    },
+  )
   return {
     json: tokens,
     quiet: tokens.map(({ id }) => String(id)),

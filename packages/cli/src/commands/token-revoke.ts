@@ -1,3 +1,4 @@
+import type { ConfirmationJson } from '@rollcall/answers'
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
@@ -7,12 +8,20 @@ import { decideAll } from '../credentials/decide.ts'
 import { endLogins } from '../login/end-logins.ts'
 import { isAffirmed } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
+import {
+  requireSafe,
+  riskOfLoss,
+  type StrictOptions,
+  spreadJson,
+  warnOfUnconfirmed,
+  withStrictOption,
+} from '../output/restriction.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, LocalError, UsageError } from '../program/failure.ts'
-import { type ChangePage, fullName, readChanges, warnOfUnanswered } from '../remote/changes.ts'
+import { type ChangePage, fullName, gapOfChanges, readChanges, warnOfUnanswered } from '../remote/changes.ts'
 
-interface Options extends TokenFileOptions {
+interface Options extends TokenFileOptions, StrictOptions {
   readonly removeInstances?: true
 }
 
@@ -31,9 +40,10 @@ export const tokenRevoke = (command: Command) => {
       'also remove those instances, which can end their programs; works on a revoked token too',
     )
     .addOption(new Option('--remove-entries', 'the same as --remove-instances').implies({ removeInstances: true }))
+  withStrictOption(command)
   return async (context: Context, text: string, options: Options): Promise<number | undefined> => {
     const id = text.trim()
-    if (id.includes('#')) return endLogins(context, id)
+    if (id.includes('#')) return endLogins(context, id, options)
     if (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
       return revokeOfCluster(context, clusterTokenId(id), options)
     if (options.removeInstances)
@@ -55,49 +65,68 @@ export const tokenRevoke = (command: Command) => {
 }
 
 const SHOWN_MAX = 20
-/** A watcher that gets a new token does not register its instances again, so the audit log names only the first token. */
-const TAKEN_OVER =
-  'if a watcher has switched to this token, the instances that it already had stay registered; find their ids with `rollcall info SERVICE`, and pass them to `rollcall remove`'
 
 /** Returns the exit code. A revocation succeeds by itself, and a removal only if all nodes have told all entries. */
 const revokeOfCluster = async (context: Context, id: string, options: Options): Promise<number> => {
-  await context.progress('revoking', revokeClusterToken(context, options, id)).catch((error: unknown) => {
-    if (!(options.removeInstances && error instanceof RollcallError && error.details?.revoked === true)) throw error
-  })
+  const spread = await context
+    .progress('revoking', revokeClusterToken(context, options, id))
+    .catch((error: unknown): ConfirmationJson => {
+      const isRepeated = error instanceof RollcallError && error.details?.revoked === true
+      if (!isRepeated || !(options.removeInstances || options.strict)) throw error
+      return error.details ?? {}
+    })
   const found = await context.progress('finding its instances', entriesOf(context, id))
   const entries = found.changes.map((one) => ({ entity_id: one.subject, name: fullName(one), registered_at: one.at }))
   const rows = entries.slice(0, SHOWN_MAX).map(({ name, entity_id, registered_at }) => [name, entity_id, registered_at])
   const count = `${found.has_more ? 'at least ' : ''}${counted(entries.length, 'instance')}`
   if (!context.json && !context.quiet) {
     const listing = rows.length === 0 ? [] : [`it registered ${count}:`, ...table(['NAME', 'ID', 'REGISTERED'], rows)]
-    for (const line of [`revoked ${id}`, ...listing]) context.line(line)
+    for (const line of [...riskOfLoss(spread), `revoked ${id}`, ...listing]) context.line(line)
   }
   const removes = entries.length > 0 && (options.removeInstances || (await isAffirmed(context, 'Remove them?')))
   const { removed, last } = removes ? await removeAll(context, id, found, options) : { removed: 0, last: found }
   const complete = !last.has_more && last.unanswered.length === 0
   const again = `rollcall token revoke ${id} --remove-instances${options.data ? ` --data ${options.data}` : ''}`
   context.result({
-    json: { id, revoked: true, entries, removed, complete, unanswered: last.unanswered },
+    json: {
+      id,
+      revoked: true,
+      entries,
+      removed,
+      complete,
+      unanswered: last.unanswered,
+      gaps: last.gaps,
+      ...spreadJson(spread),
+    },
     quiet: [id],
     human: removes ? [`removed ${counted(removed, 'instance')}`] : [],
     notes: removes || entries.length === 0 ? [] : [`they stay registered; to remove them: ${again}`],
   })
-  if (removes || options.removeInstances) context.note(TAKEN_OVER)
+  warnOfUnconfirmed(context, spread)
   warnOfUnanswered(context, last.unanswered)
+  for (const gap of last.gaps)
+    context.warn(`${gapOfChanges(gap)}; look for further instances of this token with \`rollcall ls\``)
   if (!complete)
     context.warn(
       `the token may have registered further instances; to remove those too, repeat later: ${again}. Those from before the oldest line of the audit log need \`rollcall remove\``,
     )
+  requireSafe(options, spread)
   return complete || !options.removeInstances ? EXIT.ok : EXIT.unreachable
 }
 
 /** The token is revoked by now, so a node that cannot tell must not hide that. */
 const entriesOf = (context: Context, id: string): Promise<ChangePage> =>
-  readChanges(context, { registered_by: `token:${id}`, limit: '1000' }).catch((error: unknown) => {
+  readChanges(context, { registered_by: `token:${id}`, limit: '1000' }).then(withoutRepeats, (error: unknown) => {
     if (!(error instanceof RollcallError)) throw error
     context.warn(`cannot list the instances that the token registered: ${error.message}`)
-    return { changes: [], has_more: true, unanswered: [] }
+    return { changes: [], has_more: true, unanswered: [], gaps: [] }
   })
+
+/** One token can both register an instance and take it over. */
+const withoutRepeats = (page: ChangePage): ChangePage => ({
+  ...page,
+  changes: [...new Map(page.changes.map((one) => [one.subject, one])).values()],
+})
 
 /** Nodes take a moment to apply a removal, and list the entries until then. */
 const STALLS_MAX = 10

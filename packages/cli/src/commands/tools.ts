@@ -1,12 +1,12 @@
 import { RollcallError } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
+import { revealed } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
 import {
   changeLines,
   countText,
-  revealed,
   shortHash,
   type ToolsAnswer,
   type ToolsDiff,

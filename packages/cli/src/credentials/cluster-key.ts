@@ -33,11 +33,13 @@ export const clusterKey = async (context: Context, options: DataOptions): Promis
  */
 export const clusterKeyIfAny = async (context: Context, options: DataOptions): Promise<void> => {
   const isNamed = (options.data ?? options.config) !== undefined
-  const isHere = context.registries.urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')))
-  if (!isNamed && (!isHere || context.token !== undefined)) return
+  if (!isNamed && (!isAtThisMachine(context) || context.token !== undefined)) return
   const key = await clusterKey(context, options).catch((error: unknown) => {
     if (isNamed || !(error instanceof UsageError)) throw error
   })
   if (key !== undefined && !isNamed && context.login !== undefined)
     context.note('using the cluster key on this machine, so this can show more than your login allows')
 }
+
+export const isAtThisMachine = (context: Context): boolean =>
+  context.registries.urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')))

@@ -1,5 +1,6 @@
 /** Creates, lists and revokes the tokens of the whole cluster. The cluster key signs all three. */
 import { randomBytes } from 'node:crypto'
+import type { ConfirmationJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
 import {
   CLUSTER_TOKEN_PREFIX,
@@ -78,7 +79,11 @@ export const clusterTokenId = (text: string): string => {
   )
 }
 
-export const revokeClusterToken = (context: Context, options: DataOptions, tokenId: string): Promise<void> =>
+export const revokeClusterToken = (
+  context: Context,
+  options: DataOptions,
+  tokenId: string,
+): Promise<ConfirmationJson> =>
   submitDecision(context, options, { kind: 'revoke', subjects: [], tokenId, nowMs: context.nowMs() })
 
 export const isClusterTokenId = (text: string): boolean => text.length === TOKEN_ID_CHARS && /^[0-9a-f]+$/.test(text)

@@ -1,4 +1,6 @@
 /** Signs operator decisions with the cluster key and sends them to a node. */
+
+import type { ConfirmationJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
@@ -16,31 +18,33 @@ export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
 
 /**
  * Signs and sends the decisions, split by the maximum number of subjects. Everything that the subjects signed up to
- * `issuedAtMs` becomes void.
+ * `issuedAtMs` becomes void. Returns how far all of them have spread.
  */
 export const decideAll = async (
   context: Context,
   options: DataOptions,
   what: { readonly kind: DecisionKind; readonly subjects: readonly Subject[]; readonly issuedAtMs?: number },
-): Promise<void> => {
+): Promise<ConfirmationJson> => {
   const { kind, subjects, issuedAtMs: nowMs = context.nowMs() } = what
+  let spread: ConfirmationJson = {}
   for (let at = 0; at < subjects.length; at += LIMITS.decisionSubjectsMax)
-    await submitDecision(context, options, {
+    spread = await submitDecision(context, options, {
       kind,
       subjects: subjects.slice(at, at + LIMITS.decisionSubjectsMax),
       nowMs,
     })
+  return spread
 }
 
 export const submitDecision = async (
   context: Context,
   options: DataOptions,
   decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
-): Promise<void> => {
+): Promise<ConfirmationJson> => {
   await clusterKey(context, options)
   const signed = await withClusterKey(context, options, (config, { decide }) => decide(config, decision))
   try {
-    await context.client().decide(signed)
+    return await context.client().decide(signed)
   } catch (error) {
     throw error instanceof RollcallError && error.code === 'signature_invalid' ? foreignKey(error) : error
   }

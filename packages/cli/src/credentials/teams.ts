@@ -51,13 +51,10 @@ export const teamKey = async (
 }
 
 /** @throws CommandError if the node is too old to have teams. */
-export const listTeams = async (context: Context): Promise<readonly ListedTeam[]> => {
-  const { teams } = await context
-    .client()
-    .read('/v1/teams')
-    .catch(async (error: unknown) => {
-      throw error instanceof RollcallError && error.http === 404 ? await oldNodes(context, error) : error
-    })
+export const listTeams = async (context: Context, client = context.client()): Promise<readonly ListedTeam[]> => {
+  const { teams } = await client.read('/v1/teams').catch(async (error: unknown) => {
+    throw error instanceof RollcallError && error.http === 404 ? await oldNodes(context, error) : error
+  })
   return (Array.isArray(teams) ? teams : []).filter((team): team is ListedTeam => isJsonObject(team))
 }
 

@@ -10,6 +10,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
+import { shellQuote } from '../output/shell-quote.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { Child } from './child.ts'
@@ -369,8 +370,6 @@ export class Cluster {
     }
   }
 }
-
-const shellQuote = (word: string): string => (/^[\w./:=,-]+$/.test(word) ? word : `'${word}'`)
 
 function removeMatches(folder: string, pattern: RegExp): void {
   for (const name of readdirSync(folder)) if (pattern.test(name)) rmSync(join(folder, name), { recursive: true })

@@ -1,41 +1,46 @@
-/** Lets an admin end the logins of one person, and helps to notice a wrong subject. */
-import { RollcallError } from '@rollcall/client'
+/** Lets an admin end the logins of one person, by their subject or their name. */
+import type { RuleOutcomeJson } from '@rollcall/answers'
 import { quoteText } from '@rollcall/protocol'
 import { adminClient, adminToken } from '../credentials/admin-token.ts'
+import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
-import { readCalls, warnOfUnanswered } from '../remote/changes.ts'
-import { warnOfUnconfirmed } from '../remote/rules.ts'
+import { findPeople, type Person } from './find-people.ts'
 
-const NO_CALL =
-  'found no call of this person, which is normal if they have not called a tool lately; check that the text after # is their id at the issuer, and not their user name'
+const NEW_LOGIN = 'the person can still start a new login; to prevent that, disable their account at the issuer'
 
-/** @param subject `ISSUER#SUB` */
-export const endLogins = async (context: Context, subject: string): Promise<undefined> => {
+/** @param subject `ISSUER#SUB` or `ISSUER#NAME` */
+export const endLogins = async (context: Context, subject: string, options: StrictOptions): Promise<number> => {
   const token = await adminToken(context, 'Ending logins')
-  const answer = await context.progress('revoking', adminClient(context, token).endLogins(subject, token))
-  context.result({
-    json: { subject, revoked: true, ...answer },
+  const end = (one: string): Promise<RuleOutcomeJson> =>
+    context.progress('revoking', adminClient(context, token).endLogins(one, token))
+  // It may be the subject of somebody who is in no log, and must not wait for the search.
+  const literal = await end(subject)
+  const { people, doubts } = await context.progress('looking for the person', findPeople(context, subject, token))
+  const person = people.length === 1 ? people[0] : undefined
+  const meant = person?.subject ?? subject
+  const answer = meant === subject ? literal : await end(meant)
+  const ended = [...new Set([subject, meant])]
+  if (context.quiet && person === undefined) context.warn('no known login was ended')
+  for (const doubt of doubts) context.warn(doubt)
+  return reportRestriction(context, options, {
+    spread: answer,
+    unmatched: person ? undefined : 'no known login was ended',
+    json: { subject, revoked: true, ...answer, matched: person !== undefined, ended, people, doubts },
     quiet: [subject],
-    human: [`the existing logins of ${subject} are refused`],
-    notes: ['the person can still start a new login; to prevent that, disable their account at the issuer'],
+    human: person ? [`the existing logins of ${personText(person)} are refused`] : unmatchedLines(subject, people),
+    notes: person ? [NEW_LOGIN] : [],
   })
-  warnOfUnconfirmed(context, answer)
-  if (!context.json) await showLastCall(context, subject, token)
 }
 
-/** Nodes have no list of people, so they accept any subject. Only a logged call shows that somebody has it. */
-const showLastCall = async (context: Context, subject: string, token: string): Promise<void> => {
-  try {
-    const page = await context.progress(
-      'looking for their calls',
-      readCalls(context, { caller: subject, limit: '1' }, token),
-    )
-    const [call] = page.calls
-    if (call === undefined) context.warn(NO_CALL)
-    else context.note(`they called a tool at ${call.at}, under the name ${quoteText(call.actor?.note || subject)}`)
-    warnOfUnanswered(context, page.unanswered)
-  } catch (error) {
-    if (!(error instanceof RollcallError)) throw error
-    context.warn(`could not look for calls of this person: ${error.message}`)
-  }
-}
+const personText = ({ subject, note }: Person): string => (note === '' ? subject : `${subject} (${quoteText(note)})`)
+
+const unmatchedLines = (subject: string, people: readonly Person[]): readonly string[] =>
+  people.length === 0
+    ? [
+        'no known login was ended: found nobody with this id or name in the logs',
+        `if somebody has the subject ${subject}, their existing logins are refused; check their id at the issuer`,
+      ]
+    : [
+        `no known login was ended: ${people.length} people have this name; repeat the command with one of these subjects`,
+        ...people.map((person) => `  ${personText(person)}`),
+      ]

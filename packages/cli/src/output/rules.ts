@@ -1,21 +1,22 @@
 /** Says who may call what. */
+
 import type { RuleJson, ServiceRulesJson } from '@rollcall/answers'
 import type { ServiceDetail } from '@rollcall/client'
-import { objectAt, parseDeveloperId, textsIn } from '@rollcall/protocol'
+import { objectAt, parseDeveloperId, revealed, textsIn } from '@rollcall/protocol'
 import { counted } from './counted.ts'
-import { revealed } from './tools.ts'
 
-const byWhom = ({ by }: RuleJson): string => (by === 'admin' ? ' (set by an admin)' : '')
+const remarks = ({ by, unmatched }: RuleJson): string =>
+  `${by === 'admin' ? ' (set by an admin)' : ''}${unmatched ? ' [matches nothing]' : ''}`
 
 const disabledText = (rule: RuleJson): string => {
-  const what = rule.tools ?? (rule.service.endsWith('/*') ? 'all services of the team' : 'the whole service')
-  return `${what}${rule.reason ? `: ${rule.reason}` : ''}${byWhom(rule)}`
+  const what = rule.tools ?? (/^[^/]+\/\*$/.test(rule.service) ? 'all services of the team' : 'the whole service')
+  return `${what}${rule.reason ? `: ${rule.reason}` : ''}${remarks(rule)}`
 }
 
 const allowedText = (rule: RuleJson): string =>
-  `${rule.team === 'callers' ? 'every caller' : rule.team} may use ${rule.tools ?? 'the whole service'}${byWhom(rule)}`
+  `${rule.team === 'callers' ? 'every caller' : rule.team} may use ${rule.tools ?? 'the whole service'}${remarks(rule)}`
 
-const watcherText = (rule: RuleJson): string => `${rule.watcher?.name} ${rule.watcher?.id}${byWhom(rule)}`.trim()
+const watcherText = (rule: RuleJson): string => `${rule.watcher?.name} ${rule.watcher?.id}${remarks(rule)}`.trim()
 
 const waitingText = ({ waiting, service }: ServiceRulesJson): string =>
   `${counted(waiting, 'definition')} must be approved: rollcall service approve ${service}`
@@ -23,7 +24,7 @@ const waitingText = ({ waiting, service }: ServiceRulesJson): string =>
 /** Returns why some calls of a callable service are refused. */
 export const ruleCaveats = (json: ServiceRulesJson | undefined): readonly string[] => {
   if (json === undefined) return []
-  const disabled = json.rules.flatMap(({ kind, tools }) => (kind === 'disable' && tools) || [])
+  const disabled = json.rules.flatMap(({ kind, tools, unmatched }) => (kind === 'disable' && !unmatched && tools) || [])
   return [
     json.only_allowed && 'only for the teams that a rule allows',
     disabled.length > 0 && revealed(`a rule disables ${disabled.join(', ')}`),

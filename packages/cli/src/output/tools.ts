@@ -1,6 +1,6 @@
 /** Formats tools and their changes. Owners write these texts, and a model reads every character of them. */
 import type { Received, TextPartSchema, ToolsDiffSchema, ToolsSchema } from '@rollcall/answers'
-import type { Tool } from '@rollcall/protocol'
+import { revealed, type Tool } from '@rollcall/protocol'
 import type { Style } from './style.ts'
 
 /** The answer of `/v1/tools/{id}`. */
@@ -10,18 +10,6 @@ export type ToolsDiff = Received<typeof ToolsDiffSchema>
 /** `of` names the text that has changed, if that is no tool. */
 type Change = ToolsDiff['changes'][number] & { readonly of?: string }
 type Part = Received<typeof TextPartSchema>
-
-/** Characters that show as nothing or as a plain space, or that control a terminal. */
-const INVISIBLE = /(?![ \n])[\p{Default_Ignorable_Code_Point}\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Z}\u2800]/gu
-const TAGS = /[\u{e0020}-\u{e007e}]+/gu
-
-/** Spells out invisible characters. Tag characters mirror ASCII, and can hide whole sentences. */
-export const revealed = (text: string): string =>
-  text
-    .replace(TAGS, (run) => `⟨hidden: ${[...run].map((tag) => String.fromCharCode(codeOf(tag) - 0xe0000)).join('')}⟩`)
-    .replace(INVISIBLE, (char) => `⟨U+${codeOf(char).toString(16).toUpperCase().padStart(4, '0')}⟩`)
-
-const codeOf = (char: string): number => char.codePointAt(0) ?? 0
 
 export const shortHash = (hash: string): string => hash.slice(0, 12)
 

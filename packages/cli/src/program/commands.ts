@@ -9,6 +9,8 @@ import { backup } from '../commands/backup.ts'
 import { ban } from '../commands/ban.ts'
 import { bans } from '../commands/bans.ts'
 import { call } from '../commands/call.ts'
+import { clusterApply } from '../commands/cluster-apply.ts'
+import { clusterExport } from '../commands/cluster-export.ts'
 import { clusterInvite } from '../commands/cluster-invite.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { completion } from '../commands/completion.ts'
@@ -116,8 +118,8 @@ export const COMMANDS: Commands = {
       },
     },
     cluster: {
-      about: 'add nodes to the cluster and remove them',
-      verbs: { invite: clusterInvite, remove: clusterRemove },
+      about: 'set the policy of the cluster, add nodes and remove them',
+      verbs: { apply: clusterApply, export: clusterExport, invite: clusterInvite, remove: clusterRemove },
     },
     token: {
       about: 'create, list and revoke tokens',

@@ -7,6 +7,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'node forget': [
     'rollcall node forget node-b --registry http://node-a:8081 --registry http://node-c:8081 --token TOKEN',
   ],
+  'cluster apply': ['rollcall cluster apply policy.toml --data ./data', 'rollcall cluster apply policy.toml --check'],
+  'cluster export': ['rollcall cluster export --data ./data'],
   'cluster invite': ['rollcall cluster invite --data ./data --address node-a.example.org'],
   'team create': ['rollcall team create payments --data ./data'],
   'team token': ['rollcall team token payments --data ./data --note laptop-7 --expires 90d'],

@@ -26,12 +26,14 @@ export class CommandError extends Error {
   readonly exit: number
   /** Printed with --json. */
   readonly details: JsonObject | undefined
+  readonly requestId: string | undefined
 
   constructor(init: {
     readonly code: string
     readonly exit: number
     readonly message: string
     readonly details?: JsonObject
+    readonly requestId?: string | undefined
     readonly cause?: unknown
   }) {
     super(init.message, { cause: init.cause })
@@ -39,6 +41,7 @@ export class CommandError extends Error {
     this.code = init.code
     this.exit = init.exit
     this.details = init.details
+    this.requestId = init.requestId
   }
 }
 
@@ -111,7 +114,13 @@ export const reportOf = (
   }
   if (error instanceof LocalError) return { exit: ERRORS[error.code].exit, error: error.code, message: error.message }
   if (error instanceof CommandError)
-    return { exit: error.exit, error: error.code, message: error.message, details: error.details }
+    return {
+      exit: error.exit,
+      error: error.code,
+      message: error.message,
+      details: error.details,
+      ...(error.requestId && { request_id: error.requestId }),
+    }
   if (error instanceof RollcallError) {
     const { exit, remedy } = errorSpec(error.code)
     return {

@@ -1,4 +1,5 @@
 /** Reads the changes and calls in the logs of all nodes, which the node that answers has merged. */
+import type { CallSummaryJson } from '@rollcall/answers'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 
@@ -14,6 +15,7 @@ export interface LoggedChange extends JsonObject {
   readonly team?: string
   readonly developer_id?: string
   readonly node: LoggedNode
+  readonly copy?: boolean
   readonly detail?: string
   readonly actor?: { readonly subject: string; readonly note: string; readonly address: string }
 }
@@ -23,6 +25,8 @@ export interface ChangePage {
   readonly changes: readonly LoggedChange[]
   readonly has_more: boolean
   readonly unanswered: readonly LoggedNode[]
+  /** Nodes that have left the cluster. */
+  readonly gaps: readonly LoggedNode[]
 }
 
 export interface LoggedCall extends JsonObject, Pick<LoggedChange, 'at' | 'node' | 'actor'> {
@@ -30,13 +34,16 @@ export interface LoggedCall extends JsonObject, Pick<LoggedChange, 'at' | 'node'
   readonly tool: string
   readonly outcome: string
   readonly duration_ms?: number
+  readonly refusal?: string
+  readonly instance?: { readonly name: string }
+  readonly request_id?: string
 }
 
 export interface CallPage extends Omit<ChangePage, 'changes'> {
   /** Newest first. */
   readonly calls: readonly LoggedCall[]
-  /** Nodes that have left the cluster. */
-  readonly gaps: readonly LoggedNode[]
+  /** Nodes before release 0.5. Absent if the node that answers is one. */
+  readonly outdated?: readonly LoggedNode[]
 }
 
 /** The node waits up to 12 s for the others. */
@@ -44,16 +51,23 @@ const TIMEOUT_MS = 20_000
 
 type Query = Readonly<Record<string, string>>
 
-export const readChanges = async (context: Context, query: Query): Promise<ChangePage> => {
-  const answer = await ask(context, 'log', query)
+export const readChanges = async (context: Context, query: Query, token?: string): Promise<ChangePage> => {
+  const answer = await ask(context, 'log', query, token)
   return { changes: objectsIn<LoggedChange>(answer.changes), ...gapsIn(answer) }
 }
 
 /** @param token is sent instead of the command's usual token or login. */
 export const readCalls = async (context: Context, query: Query, token?: string): Promise<CallPage> => {
   const answer = await ask(context, 'calls', query, token)
-  return { calls: objectsIn<LoggedCall>(answer.calls), gaps: objectsIn<LoggedNode>(answer.gaps), ...gapsIn(answer) }
+  return {
+    calls: objectsIn<LoggedCall>(answer.calls),
+    ...(answer.outdated !== undefined && { outdated: objectsIn<LoggedNode>(answer.outdated) }),
+    ...gapsIn(answer),
+  }
 }
+
+export const readCallSummary = async (context: Context, query: Query, token?: string): Promise<CallSummaryJson> =>
+  (await ask(context, 'calls/summary', query, token)) as unknown as CallSummaryJson
 
 const ask = (context: Context, log: string, query: Query, token?: string): Promise<JsonObject> =>
   context
@@ -63,6 +77,7 @@ const ask = (context: Context, log: string, query: Query, token?: string): Promi
 const gapsIn = (answer: JsonObject): Omit<ChangePage, 'changes'> => ({
   has_more: answer.has_more === true,
   unanswered: objectsIn<LoggedNode>(answer.unanswered),
+  gaps: objectsIn<LoggedNode>(answer.gaps),
 })
 
 const objectsIn = <T extends JsonObject>(list: Json | undefined): readonly T[] =>
@@ -75,3 +90,9 @@ export const warnOfUnanswered = (context: Context, nodes: readonly LoggedNode[])
   if (nodes.length > 0)
     context.warn(`no answer from ${nodes.map(({ name }) => name).join(', ')}; what callers did there is missing`)
 }
+
+export const gapOfChanges = ({ name, gone_at: at }: JsonObject): string =>
+  `${name} left the cluster at ${at} with its audit log, so who registered or changed services there is missing, and so are all its records from before version 0.5`
+
+export const gapOfCalls = ({ name, gone_at: at }: JsonObject): string =>
+  `${name} left the cluster at ${at}, and the calls that entered there are missing for good`

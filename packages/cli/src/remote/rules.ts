@@ -2,6 +2,8 @@
 import type { RuleListJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError, type RuleChange } from '@rollcall/client'
 import { adminClient, adminToken } from '../credentials/admin-token.ts'
+import { type ConfirmOptions, canAsk, confirm } from '../output/confirm.ts'
+import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
 import { ruleFacts, unofferedWarning } from '../output/rules.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
@@ -19,29 +21,52 @@ export const rulesOf = async (client: RollcallClient, service: string): Promise<
   }
 }
 
-export const warnOfUnconfirmed = (context: Context, { unconfirmed }: RuleOutcomeJson): void => {
-  if (unconfirmed.length > 0)
-    context.warn(
-      `${unconfirmed.join(', ')} did not confirm the change, and may go by the earlier rules until reconnected`,
-    )
-}
-
 /** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
-export const changeRules = async (context: Context, change: RuleChange, done: string): Promise<undefined> => {
+export const changeRules = async (
+  context: Context,
+  change: RuleChange,
+  done: string,
+  options: StrictOptions & ConfirmOptions = {},
+): Promise<number> => {
   const token = await adminToken(context, 'Changing a rule', 'the token of its team or an admin token')
   const client = adminClient(context, token)
+  if (change.action === 'disable' && canAsk(context) && !options.yes)
+    await askIfUnmatched(context, token, change.target)
   const answer = await context.progress('changing', client.changeRules(change, token))
-  const lines = facts(ruleFacts(answer))
-  context.result({
+  const [lines, unmatched] = [facts(ruleFacts(answer)), whyWithoutEffect(change, answer)]
+  // An allow in advance is true as it stands, and the node has warned of its name.
+  const first =
+    unmatched === undefined || change.action === 'allow' || change.action === 'add_watchers' ? done : unmatched
+  const human = [first, ...(lines.length > 0 ? ['', ...lines] : [])]
+  const code = reportRestriction(context, options, {
     json: answer,
     quiet: [change.target],
-    human: [
-      answer.changed ? done : `nothing was changed: ${answer.service} has no such rule`,
-      ...(lines.length > 0 ? ['', ...lines] : []),
-    ],
+    human,
+    spread: answer.changed ? answer : {},
+    unmatched,
   })
-  warnOfUnconfirmed(context, answer)
   if (change.action === 'allow' && !context.json) await warnOfUnoffered(context, client, answer)
+  return code
+}
+
+/** A node that cannot tell must not hold up a disable. */
+const askIfUnmatched = async (context: Context, token: string, target: string): Promise<void> => {
+  const [found] = await Promise.allSettled([
+    rulesOf(context.clientOf(context.registries.urls, undefined, { token, timeoutMs: 2_000 }), target),
+  ])
+  if (found.status === 'fulfilled' && found.value?.unmatched) await confirm(context, {}, found.value.unmatched)
+}
+
+const whyWithoutEffect = (
+  { action, names = [] }: RuleChange,
+  { changed, service, unmatched, unmatched_names: missed = [] }: RuleOutcomeJson & ServiceRulesJson,
+): string | undefined => {
+  if (!changed) return `nothing was changed: ${service} has no such rule`
+  const removed = names.filter((name) => !missed.includes(name))
+  if (missed.length > 0)
+    return `${service} has no such rule for ${missed.join(', ')}; removed only ${removed.join(', ')}`
+  if (action === 'disable') return unmatched && `nothing is disabled yet: ${unmatched}`
+  return action === 'allow' || action === 'add_watchers' ? unmatched : undefined
 }
 
 const warnOfUnoffered = async (context: Context, client: RollcallClient, rules: ServiceRulesJson): Promise<void> => {

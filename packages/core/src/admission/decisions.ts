@@ -1,4 +1,5 @@
 import { type Decision, type SignedDecision, type Subject, sha256, utf8 } from '@rollcall/protocol'
+import { Policies } from './policies.ts'
 import { ManagedTeams } from './teams.ts'
 import { ClusterTokens } from './tokens.ts'
 
@@ -20,6 +21,7 @@ export interface Ban {
 export class Decisions {
   readonly tokens: ClusterTokens = new ClusterTokens()
   readonly teams: ManagedTeams = new ManagedTeams()
+  readonly policies: Policies = new Policies()
   readonly #known = new Map<string, SignedDecision>()
   readonly #subjects = new Map<Subject, SubjectState>()
   #aboutSubjects = 0
@@ -36,6 +38,7 @@ export class Decisions {
     if (decision.grant === undefined && decision.tokenId === undefined) this.#aboutSubjects++
     this.tokens.apply(decision)
     this.teams.apply(decision)
+    this.policies.apply(decision)
     this.#digest = undefined
     this.#bans = undefined
     return true
@@ -72,6 +75,10 @@ export class Decisions {
 
   all(): IterableIterator<SignedDecision> {
     return this.#known.values()
+  }
+
+  get(id: string): SignedDecision | undefined {
+    return this.#known.get(id)
   }
 
   has(id: string): boolean {

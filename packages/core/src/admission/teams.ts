@@ -10,9 +10,11 @@ export interface ManagedTeam {
 /** The developers whose keys count only together with a token (P6). A team stays managed after its removal. */
 export class ManagedTeams {
   readonly #teams = new Map<DeveloperId, ManagedTeam>()
+  #sorted: readonly ManagedTeam[] | undefined
 
   apply({ team, issuedAtMs: sinceMs }: SignedDecision): void {
     if (team === undefined) return
+    this.#sorted = undefined
     const held = this.#teams.get(team.id)
     if (held === undefined || (sinceMs - held.sinceMs || compareText(team.name, held.name)) > 0)
       this.#teams.set(team.id, { ...team, sinceMs })
@@ -24,7 +26,8 @@ export class ManagedTeams {
 
   /** Sorted by name. */
   list(): readonly ManagedTeam[] {
-    return [...this.#teams.values()].sort((one, other) => compareText(one.name, other.name))
+    this.#sorted ??= [...this.#teams.values()].sort((one, other) => compareText(one.name, other.name))
+    return this.#sorted
   }
 
   /** Returns the failure for a caller that has a key of this developer or of one of its entities, but no right to use it. */

@@ -5,6 +5,13 @@ export interface ClusterToken extends Grant {
   readonly createdAtMs: number
 }
 
+const NOTICE_MS = 14 * 86_400_000
+const NOTICE_SHARE = 0.2
+
+/** Returns true in the last 14 days of a token, or in the last fifth of its life if that is shorter. */
+export const expiresSoon = ({ createdAtMs, expiresAtMs = 0 }: ClusterToken, nowMs: number): boolean =>
+  nowMs < expiresAtMs && expiresAtMs - nowMs <= Math.min(NOTICE_MS, NOTICE_SHARE * (expiresAtMs - createdAtMs))
+
 /** The tokens of the cluster (P4). A revocation holds even if it arrives before its token. */
 export class ClusterTokens {
   readonly #granted = new Map<string, ClusterToken>()

@@ -19,6 +19,8 @@ export interface Member {
   clockOriginMs: number | undefined
   /** Latest head of the member's audit chain. It proves a rewritten history (A1). */
   auditHead: SignedAuditHead | undefined
+  /** The last head that was kept for longer, with its hour and how many that hour has had (A1b). */
+  kept?: { readonly hash: Uint8Array; readonly hour: number; readonly count: number }
   /** Monotonic time of the last report that the chain lost or changed links. */
   rewriteReportedMs?: number
   /** Latest report, and the monotonic time at which it arrived (V4). */

@@ -24,6 +24,7 @@ import type {
   TransitionReason,
 } from '../ports/registry/index.ts'
 import type { StoreOp } from '../ports/store.ts'
+import type { AuditLink } from '../state/audit.ts'
 import type { Token } from './events.ts'
 
 export interface Effects {
@@ -36,6 +37,8 @@ export interface Effects {
   readonly reindex: readonly EntityId[]
   /** Records that this step replaced or removed. */
   readonly replaced: readonly EntityRecord[]
+  /** What this step has added to the audit chain. */
+  readonly links: readonly AuditLink[]
   readonly transitions: readonly TransitionNote[]
   /** Active entities that became suspect or recovered (U1). */
   readonly suspicions: readonly SuspicionNote[]

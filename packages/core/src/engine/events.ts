@@ -113,7 +113,7 @@ export type RegistryInput =
   /** A decision of the operator (C3). */
   | { readonly type: 'decision'; readonly decision: SignedDecision; readonly changes?: readonly Change[] | undefined }
   /** Changes of rules, made here or fetched from a peer (Q1). */
-  | { readonly type: 'rules'; readonly rules: readonly SignedRule[]; readonly change?: Change | undefined }
+  | { readonly type: 'rules'; readonly rules: readonly SignedRule[]; readonly changes?: readonly Change[] | undefined }
   /** A change outside of the state, such as a mute, for the audit chain. */
   | { readonly type: 'change'; readonly change: Change }
   /** Removes a dead node from the list of members. It is listed again if it returns. */

@@ -33,7 +33,7 @@ import type { Claim } from '../names/claims.ts'
 import type { TransitionReason } from '../ports/registry/index.ts'
 import type { StoreOp } from '../ports/store.ts'
 import { type AuditFact, type AuditLink, changeLink, nextLink, putLink } from '../state/audit.ts'
-import type { Change } from '../state/change.ts'
+import { type Change, COPY } from '../state/change.ts'
 import { delBeat, delEntity, putBeat, putClock, putEntry } from '../state/rows.ts'
 import { deltaOf, type EntityState, type RegistryState } from '../state/state.ts'
 import type { Answer, ClaimChange, Effects, Notice, Revocation, TransitionNote } from './effects.ts'
@@ -80,6 +80,7 @@ export class StepContext {
   isUnfinished = false
   /** Number of entities that ticks processed in this step. */
   workDone = 0
+  readonly #links: AuditLink[] = []
   readonly #changes = new Map<EntityId, EntryChange>()
   /** Latest beat or silence to gossip per entity. */
   readonly #liveness = new Map<EntityId, BeatDelta | SilenceDelta>()
@@ -189,6 +190,12 @@ export class StepContext {
     if (change !== undefined) this.#append(changeLink(this.state.auditHead, change, { atMs: this.nodeMs, changedAtMs }))
   }
 
+  /** Like `record`, for a change of control that this node has not accepted itself (A3). */
+  copy(change: Change | undefined, changedAtMs: number): void {
+    if (change === undefined || this.state.isEdge()) return
+    this.#append(changeLink(this.state.auditHead, change, { atMs: this.nodeMs, changedAtMs, from: COPY }))
+  }
+
   /** Ends the step and returns its effects. */
   finish(): Effects {
     const publish: Delta[] = [...this.#answered].map((tombstone) => entryDelta(tombstone))
@@ -233,6 +240,7 @@ export class StepContext {
       publish: [...publish, ...this.#liveness.values(), ...this.#suspicions.values()],
       reindex: [...new Set([...this.#changes.keys(), ...this.#beats, ...this.#doubted])],
       replaced,
+      links: this.#links,
       transitions,
       suspicions,
       claims: this.#claimChanges(),
@@ -299,6 +307,7 @@ export class StepContext {
 
   #append(link: AuditLink): void {
     this.state.auditHead = link
+    this.#links.push(link)
     this.store.push(putLink(link))
   }
 

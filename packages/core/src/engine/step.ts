@@ -29,6 +29,8 @@ import { developerOperation } from '../operations/developer-operations.ts'
 import { nameOperation } from '../operations/name-operations.ts'
 import { deregister, type OperationResult, register, update } from '../operations/operations.ts'
 import { serviceOperation } from '../services/service-operations.ts'
+import { keepHead } from '../state/kept-heads.ts'
+import { admissionOf, changeIn, changesOfDecision } from '../state/records.ts'
 import { delRule, putDecision, putRule, putSynced } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
 import type { Effects } from './effects.ts'
@@ -110,7 +112,12 @@ const receiveStatus = (context: StepContext, event: Input<'status'>): void => {
   const known = state.members.rewrittenHead(origin, status, monotonicMs)
   if (known !== undefined)
     notices.push({ type: 'audit_rewritten', peer: origin, link: status.audit.number, knownLink: known.number })
+  const before = state.members.get(origin)
+  const isFirst = before?.name === undefined
+  if (before !== undefined && state.members.isNewer(origin, status)) keepHead(context, before, status)
   changeMember(context, origin, () => state.members.receiveStatus(origin, status, { monotonicMs, isConnected }))
+  if (isFirst && state.members.get(origin) !== undefined)
+    context.copy(admissionOf(origin, status.name), event.certifiedAtMs)
 }
 
 const receiveReport = (context: StepContext, { peer, report }: Input<'report'>): void => {
@@ -137,28 +144,33 @@ const changeMember = (context: StepContext, id: NodeId, change: () => void): voi
  * Stores a decision of the operator permanently (C3). The runtime applies its effect on nodes, the following ticks that
  * on entries.
  */
-const addDecision = (context: StepContext, { decision, changes = [] }: Input<'decision'>): void => {
-  if (!context.state.decisions.add(decision)) return
-  for (const change of changes) context.record(change, decision.issuedAtMs)
+const addDecision = (context: StepContext, { decision, changes }: Input<'decision'>): void => {
+  if (context.state.decisions.has(decision.id)) return
+  if (changes !== undefined) for (const change of changes) context.record(change, decision.issuedAtMs)
+  else for (const change of changesOfDecision(context.state, decision)) context.copy(change, decision.issuedAtMs)
+  context.state.decisions.add(decision)
   context.store.push(putDecision(decision))
   if (decision.grant !== undefined) useFeature(context, 'tokens')
   if (decision.team !== undefined) useFeature(context, 'teams')
+  if (decision.policy !== undefined) useFeature(context, 'policy')
   context.durable = true
   context.notices.push({ type: 'decision', decision })
   queueRemovals(context, decision)
   if (context.state.removals.length > 0) context.isUnfinished = true
 }
 
-const addRules = (context: StepContext, { rules, change }: Input<'rules'>): void => {
+const addRules = (context: StepContext, { rules, changes }: Input<'rules'>): void => {
   for (const rule of rules) {
     const replaced = context.state.rules.add(rule)
     if (replaced === undefined) continue
     context.store.push(putRule(rule), ...replaced.map(delRule))
     useFeature(context, 'rules')
     if (isBookkeeping(rule)) useFeature(context, 'records')
+    if (changes === undefined) context.copy(changeIn(rule), rule.timeMs)
     context.durable = true
   }
-  context.record(change, rules.at(-1)?.timeMs)
+  // The records come first. By their times, a reader tells that a copy is of the same change.
+  for (const [at, change] of (changes ?? []).entries()) context.record(change, rules[at]?.timeMs)
 }
 
 const forgetGone = (context: StepContext, node: NodeId): void => {

@@ -49,6 +49,8 @@ export interface MeshHandlers {
    * before. A throw counts as a rejection.
    */
   admits(peer: NodeId, certificate: Uint8Array): Promise<boolean>
+  /** Returns false for a member that must learn nothing. It gets no broadcasts, and only reports are exchanged with it (P10). */
+  serves?(peer: NodeId): boolean
   /**
    * Validates a broadcast message before it is forwarded (G3). `from` is the last hop, not the author. Should resolve
    * within 100 ms. A throw counts as `ignore`.
@@ -93,6 +95,10 @@ export const MESH_PROTOCOLS = [
   '/rollcall/changes/1',
   /** Compares and fetches rules (Q3). */
   '/rollcall/rules/1',
+  /** Requests what the peer's own file says about access (P5). */
+  '/rollcall/settings/1',
+  /** Requests the old heads of the caller's audit chain that the peer has kept (A1b). */
+  '/rollcall/heads/1',
 ] as const
 export type MeshProtocol = (typeof MESH_PROTOCOLS)[number] | ModuleProtocol
 /** A protocol that a module has declared. The mark keeps a mistyped name from passing for one. */

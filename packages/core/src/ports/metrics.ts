@@ -7,8 +7,8 @@
 export interface Metrics<Counter extends string = never, Gauge extends string = never> {
   count(name: CounterName | Counter, labels?: Labels, by?: number): void
   gauge(name: GaugeName | Gauge, value: number, labels?: Labels): void
-  /** Removes all series of a gauge, so that series of things that are gone do not keep their last value. */
-  clear(name: GaugeName): void
+  /** Removes all series of a metric, such as those of things that are gone. */
+  clear(name: GaugeName | Counter): void
   observe(name: HistogramName, value: number, labels?: Labels): void
 }
 

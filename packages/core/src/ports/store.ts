@@ -85,6 +85,8 @@ export const TABLES = {
   tools: 13,
   /** Changes of rules that no later one has replaced, as they were signed (Q1). Key: id, ASCII. */
   rule: 14,
+  /** Old heads of the audit chains of peers (A1b). Key: node id, a slash and the time in 16 digits, ASCII. */
+  head: 15,
 } as const
 
 export type Table = keyof typeof TABLES

@@ -83,6 +83,14 @@ export class Rules {
     return this.#bookkeeping.get(kind)?.size ?? 0
   }
 
+  /** Returns the records that `count` new ones must replace to stay within their limit. */
+  oldestRecords(count: number): readonly Rule[] {
+    const surplus = this.countOfKind('record') + count - RULE_LIMITS.recordsMax
+    if (surplus <= 0) return []
+    const records = Array.from(this.#bookkeeping.get('record')?.values() ?? [], ({ rule }) => rule)
+    return records.sort((one, other) => one.timeMs - other.timeMs).slice(0, surplus)
+  }
+
   change(id: EntityId): SignedRule | undefined {
     return this.#byId.get(id)
   }

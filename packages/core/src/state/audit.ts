@@ -13,7 +13,15 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import type { StoreOp } from '../ports/store.ts'
-import { CHANGE_KIND, type Change, changeLayout, hashOfChange, readChange } from './change.ts'
+import {
+  CHANGE_KIND,
+  type Change,
+  changeLayout,
+  hashOfChange,
+  LINK_TEXT_CHARS_MAX,
+  readChange,
+  withinLimits,
+} from './change.ts'
 
 /** Content of a link, see `factLayout` for its encoding. */
 export interface AuditFact {
@@ -55,7 +63,6 @@ export const GENESIS: AuditHead = { number: 0, hash: new Uint8Array(32) }
 
 const DOMAIN = 'rollcall/audit/1'
 const LINK_BYTES_MAX = 12 * 1024
-const TEXT_CHARS_MAX = 128
 
 const factLayout = (fact: AuditFact): Encodable => [
   Math.max(0, Math.round(fact.atMs)),
@@ -83,11 +90,12 @@ export const nextLink = (head: AuditHead, fact: AuditFact): AuditLink => {
 /** Creates the link of a change. It has the members of any other link, so that earlier releases can verify it. */
 export const changeLink = (
   head: AuditHead,
-  change: Change,
-  times: Pick<AuditFact, 'atMs' | 'changedAtMs'>,
+  given: Change,
+  origin: Pick<AuditFact, 'atMs' | 'changedAtMs'> & { readonly from?: string },
 ): AuditLink => {
+  const change = withinLimits(given)
   const { subject, action: to } = change
-  const fact = { kind: CHANGE_KIND, subject, from: '', to, reason: hashOfChange(change), homeNode: '', ...times }
+  const fact = { kind: CHANGE_KIND, subject, from: '', to, reason: hashOfChange(change), homeNode: '', ...origin }
   return { change, ...nextLink(head, fact) }
 }
 
@@ -130,12 +138,12 @@ const readLink = (value: Uint8Array, readTime: (fact: Reader) => FactTime): Resu
       previous: reader.bytesExactly('previous hash', 32),
       fact: reader.nested('fact', (fact) => ({
         atMs: fact.uint('at'),
-        kind: fact.text('kind', TEXT_CHARS_MAX),
-        subject: fact.text('subject', TEXT_CHARS_MAX),
-        from: fact.text('from', TEXT_CHARS_MAX),
-        to: fact.text('to', TEXT_CHARS_MAX),
-        reason: fact.text('reason', TEXT_CHARS_MAX),
-        homeNode: fact.text('home node', TEXT_CHARS_MAX),
+        kind: fact.text('kind', LINK_TEXT_CHARS_MAX),
+        subject: fact.text('subject', LINK_TEXT_CHARS_MAX),
+        from: fact.text('from', LINK_TEXT_CHARS_MAX),
+        to: fact.text('to', LINK_TEXT_CHARS_MAX),
+        reason: fact.text('reason', LINK_TEXT_CHARS_MAX),
+        homeNode: fact.text('home node', LINK_TEXT_CHARS_MAX),
         ...readTime(fact),
       })),
       hash: reader.bytesExactly('hash', 32),

@@ -40,6 +40,9 @@ export interface Change extends Deed {
 
 export const CHANGE_KIND = 'change'
 export const SALT_BYTES = 16
+/** The `from` of a link about a change that another node has accepted (A3). Its `changedAtMs` says when that was. */
+export const COPY = 'copy'
+export const LINK_TEXT_CHARS_MAX = 128
 
 const DOMAIN = 'rollcall/change/1'
 const SUBJECT_CHARS_MAX = 1_024
@@ -49,6 +52,31 @@ const TEXT_CHARS_MAX = 300
 const short = (text = '', charsMax = TEXT_CHARS_MAX): string => {
   const cut = text.length > charsMax ? cutText(text, charsMax) : text
   return cut.length === text.length ? cut : `${cutText(text, charsMax - 1)}…`
+}
+
+/** A link counts its own texts in UTF-16 units, of which a character can have two. */
+const forLink = (text: string): string =>
+  text.length > LINK_TEXT_CHARS_MAX ? short(text, LINK_TEXT_CHARS_MAX / 2) : text
+
+/** Cuts each text to what a link can hold. */
+export const withinLimits = ({ action, subject, name, detail, actor, ...rest }: Change): Change => ({
+  ...rest,
+  action: forLink(action),
+  subject: forLink(subject),
+  name: short(name),
+  detail: short(detail),
+  actor: { subject: short(actor.subject, SUBJECT_CHARS_MAX), note: short(actor.note), address: short(actor.address) },
+})
+
+/** Joins a list into as many details as it takes for nothing to be cut. Each begins with `start`. */
+export const inParts = (items: readonly string[], start = ''): readonly string[] => {
+  const [parts, room] = [[] as string[], TEXT_CHARS_MAX - start.length]
+  for (const item of items) {
+    const last = parts.at(-1)
+    if (last !== undefined && last.length + item.length + 2 <= room) parts[parts.length - 1] = `${last}, ${item}`
+    else parts.push(...(item.match(new RegExp(`.{1,${room}}`, 'gsu')) ?? []))
+  }
+  return parts.map((part) => start + part)
 }
 
 /** Action and subject are in the link itself. */

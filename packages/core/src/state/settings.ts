@@ -1,10 +1,13 @@
 import type { NodeMode } from '@rollcall/protocol'
+import type { OwnSettings } from '../ports/registry/policy.ts'
 
 /**
  * Settings of the core; times are in milliseconds. The relations between them (L11) are validated when the
  * configuration is read.
  */
 export interface CoreSettings {
+  /** What the file of this node says about access. Default: it restricts nothing. */
+  readonly own?: OwnSettings
   /** A `full` node holds every entry, an `edge` node only the entities that send it heartbeats (F3). */
   readonly mode: NodeMode
   /** Interval between beats requested from clients. */

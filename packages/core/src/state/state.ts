@@ -12,9 +12,11 @@ import {
   firstHashByteOf,
   formatOf,
   type NodeId,
+  OPEN_SETTINGS,
 } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
 import { Decisions } from '../admission/decisions.ts'
+import { type EffectivePolicy, effectivePolicy } from '../admission/policies.ts'
 import { Members } from '../cluster/members.ts'
 import { ContentIndex } from '../contents/content-index.ts'
 import { type DormantState, NO_DORMANT } from '../dormant/dormant.ts'
@@ -29,6 +31,7 @@ import { type Item, itemOf } from '../merge/item.ts'
 import { sameRegistration, standing } from '../merge/order.ts'
 import { ClaimIndex } from '../names/claims.ts'
 import { OwnedIndex } from '../names/owned.ts'
+import type { OwnSettings } from '../ports/registry/policy.ts'
 import { Rules } from '../rules/rules.ts'
 import { ServiceIndex } from '../services/service-index.ts'
 import { ItemSet } from '../sync/item-set.ts'
@@ -95,6 +98,7 @@ export class RegistryState {
   readonly dormant: DormantState = { cutoffMs: 0, purgedMs: 0, total: NO_DORMANT }
   /** Features that data of the cluster depends on (V6). */
   readonly usedFeatures: Set<Feature> = new Set()
+  #policy: EffectivePolicy | undefined
   /** Replicated state in sync order. The fingerprint of all items is the digest (S1a). */
   readonly items: ItemSet<Item> = new ItemSet<Item>()
   /** Claims on handles and names (N1). */
@@ -161,6 +165,17 @@ export class RegistryState {
     this.ready = init.ready
     this.isNew = !init.ready
     this.tombstones = new TimeBuckets(purgeIntervalMs(init.settings))
+  }
+
+  get own(): OwnSettings {
+    return this.settings.own ?? { settings: OPEN_SETTINGS, keysInFiles: [] }
+  }
+
+  /** The same object until a decision changes it. */
+  get policy(): EffectivePolicy {
+    const { current } = this.decisions.policies
+    if (this.#policy?.applied !== current) this.#policy = effectivePolicy(this.own.settings, current)
+    return this.#policy
   }
 
   /** Returns true if a node, by default this one, holds only the entities that send it heartbeats (F3). */

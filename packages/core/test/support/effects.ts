@@ -119,7 +119,9 @@ const checkAudit = ({ state, effects }: StepTaken): void => {
   const decided = effects.notices.flatMap((notice) => (notice.type === 'decision' ? [notice.decision.id] : []))
   const told = [...effects.transitions.map(({ kind, id }) => `${kind} ${id}`), ...decided.map((id) => `decision ${id}`)]
   assert.deepEqual(
-    links.map((link) => `${unwrap(link).fact.kind} ${unwrap(link).fact.subject}`),
+    links
+      .filter((link) => unwrap(link).fact.from !== 'copy')
+      .map((link) => `${unwrap(link).fact.kind} ${unwrap(link).fact.subject}`),
     told,
     'the chain tells what happened',
   )

@@ -86,6 +86,7 @@ const Lists = ({ receivers, mutes, deliveries, nowMs }: Overview & { readonly no
 }
 
 const pathOf = (subject: string): string => {
+  if (subject.startsWith('token:')) return '/teams'
   if (!subject.startsWith('zns:')) return '/nodes'
   return subject.startsWith('zns:service:') ? servicePath(subject) : agentPath(subject)
 }

@@ -3,7 +3,7 @@ import type { JSX, TargetedSubmitEvent } from 'preact'
 import { callsPath, FILTERS, SPANS, spanOf } from './call-query.ts'
 import { Link, navigate } from './router.tsx'
 
-const LABELS = { service: 'Service', tool: 'Tool', caller: 'Subject of a caller' } as const
+const LABELS = { service: 'Service', tool: 'Tool', caller: 'Caller', request_id: 'Request id' } as const
 
 export const CallFilters = ({ query, onRefresh }: { query: URLSearchParams; onRefresh: () => void }): JSX.Element => {
   const onSubmit = (event: TargetedSubmitEvent<HTMLFormElement>): void => {

@@ -12,7 +12,7 @@ const FIRST = 6
 /** The whole id of a token. */
 const ID_CHARS = 12
 /** A node sends no more of each list. */
-const GROUPS_MAX = 200
+export const GROUPS_MAX = 200
 
 /** "laptop-7 (token 3fa9c2d107be)". Two callers can have the same note, so the start of the id stays. */
 const callerText = ({ subject, note }: { readonly subject: string; readonly note: string }): string => {
@@ -78,6 +78,13 @@ const Groups = ({
 /** The summary counts every other outcome as failed. */
 const TONES: Readonly<Record<string, string>> = { ok: 'alive', resumable: 'alive', unfinished: 'stopped' }
 
+const Detail = ({ label, text }: { label: string; text: string | undefined }): JSX.Element | null =>
+  text === undefined ? null : (
+    <small title={`${label}: ${text}`}>
+      <Revealed text={text} />
+    </small>
+  )
+
 export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
   <div class="rows">
     <table class="dense calls">
@@ -91,18 +98,21 @@ export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
         </tr>
       </thead>
       <tbody>
-        {calls.map(({ id, at, service, tool, outcome, actor, duration_ms: ms, node }) => (
+        {calls.map(({ id, at, service, tool, outcome, actor, duration_ms: ms, node, ...more }) => (
           <tr key={id} class={TONES[outcome] ?? 'silent'}>
             <td class="num" title={`Call ${id}`}>
               {dateText(Date.parse(at))}, {preciseTime(at)}
+              <Detail label="Request" text={more.request_id} />
             </td>
             <th scope="row">
               <Link href={servicePath(service)} title={`${service}:${tool}`}>
                 <Revealed text={`${service}:${tool}`} />
               </Link>
+              <Detail label="Instance" text={more.instance?.name} />
             </th>
             <td class="worst">
               <b class="state">{outcome.replaceAll('_', ' ')}</b>
+              <Detail label="Refusal" text={more.refusal?.replaceAll('_', ' ')} />
             </td>
             <td title={`${actor.subject} from ${actor.address}`}>
               <Revealed text={callerText(actor)} />

@@ -1,4 +1,5 @@
 /** Who called which tool. A node can read its log for seconds to answer, so the page does not load again by itself. */
+
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { type CallLog, type CallSummary, type Loaded, useApi } from './api.ts'
@@ -6,6 +7,7 @@ import { CallChart } from './call-chart.tsx'
 import { CallFilters } from './call-filters.tsx'
 import { CallGroups, CallTable } from './call-lists.tsx'
 import { apiQuery, FILTERS, spanOf } from './call-query.ts'
+import { InstanceTimes, Uncalled } from './call-usage.tsx'
 import { isAdmin, LoginForm } from './login.tsx'
 import { Section } from './parts.tsx'
 import { useUrl } from './router.tsx'
@@ -62,8 +64,10 @@ const Report = (): JSX.Element => {
           <>
             <CallChart summary={summary} seconds={span.seconds} nowMs={nowMs} />
             <CallGroups summary={summary} query={query} />
+            <InstanceTimes summary={summary} />
           </>
         )}
+        {summary === undefined ? null : <Uncalled summary={summary} nowMs={nowMs} />}
         {log === undefined || (log.calls.length === 0 && !log.has_more) ? null : (
           <Section title="Latest calls" note={log.has_more ? 'earlier ones may match too' : ''}>
             <CallTable calls={log.calls} />
@@ -92,7 +96,12 @@ const headline = ({ times, complete, unanswered }: CallSummary, when: string): s
 /** Returns a sentence for each reason why calls are missing. */
 const missingIn = (summary: CallSummary | undefined, log: CallLog | undefined, nowMs: number): readonly string[] => {
   const silent = [...new Set([summary, log].flatMap((answer) => answer?.unanswered.map(nodeName) ?? []))]
+  // An edge node can pass the request to an older node, whose answer lacks the list.
+  const outdated = summary === undefined ? [] : (summary.outdated?.map(nodeName) ?? ['The node that answered'])
   return [
+    ...outdated.map(
+      (name) => `${name} is older than release 0.5, so it logs no instances, and cannot filter by name or request id.`,
+    ),
     ...(silent.length === 0
       ? []
       : [`The calls at ${silent.join(', ')} are missing, because no answer came from there.`]),

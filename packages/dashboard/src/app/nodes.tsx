@@ -55,7 +55,7 @@ export const Nodes = () => {
             </thead>
             <tbody>
               {nodes.map((node) => (
-                <tr key={node.node_id} class={nodeTone(node)}>
+                <tr key={node.node_id} class={nodeTone(node, cluster)}>
                   <th scope="row">
                     <span class="dot" /> <Name node={node} />
                   </th>

@@ -132,7 +132,7 @@ const Nodes = ({ live: { cluster }, nowMs }: { live: Live; nowMs: number }) => {
         </Link>
       ))}
       {cluster.nodes.map((node) => (
-        <div key={node.node_id} class={`node ${nodeTone(node)}`}>
+        <div key={node.node_id} class={`node ${nodeTone(node, cluster)}`}>
           <span class="dot" />
           <strong>{nodeName(node)}</strong>
           <span>{nodeState(node, cluster)}</span>

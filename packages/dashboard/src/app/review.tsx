@@ -1,10 +1,12 @@
 /** The definitions of one service that wait for approval, and the button that approves exactly those on the screen. */
+
 import type { ApprovalJson } from '@rollcall/answers'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAction } from './action.tsx'
 import { reload } from './live.ts'
 import { Problem, Section } from './parts.tsx'
+import { Revealed } from './revealed.tsx'
 import { outcomeText, send, useMayChange } from './rule-changes.ts'
 import { Changed, INSTRUCTIONS } from './tool-change.tsx'
 import { type Approvals, type Definition, definitionsIn, type Waiting } from './waiting.ts'
@@ -57,9 +59,14 @@ const Held = ({ latest, onApproved }: { latest: Approvals; onApproved: () => voi
       {shown.length === 0 ? null : (
         <>
           <ul class="tools">
-            {shown.map(({ kind, name, fingerprint, change, fields }) => (
+            {shown.map(({ kind, name, fingerprint, change, fields, warnings }) => (
               <li key={fingerprint}>
                 <Changed tool={name ?? TITLES[kind] ?? kind} change={change} fields={fields} />
+                {warnings?.map((text) => (
+                  <div key={text} class="problem" role="note">
+                    <b>Warning:</b> <Revealed text={text} />
+                  </div>
+                ))}
               </li>
             ))}
           </ul>

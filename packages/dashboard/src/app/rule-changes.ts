@@ -4,7 +4,10 @@ import { request } from './api.ts'
 import { useLive } from './live.ts'
 import { actsFor, isAdmin } from './login.tsx'
 
-export type Outcome = Received<typeof RuleOutcomeSchema> & { readonly warnings?: readonly string[] }
+export type Outcome = Received<typeof RuleOutcomeSchema> & {
+  readonly warnings?: readonly string[]
+  readonly unmatched?: string
+}
 
 /** An edge node changes no rule. @param team undefined for what only an admin may change. */
 export const useMayChange = (team?: string): boolean => {
@@ -16,9 +19,16 @@ export const send = <T = unknown>(method: 'POST' | 'PUT', path: string, body: ob
   request(path, { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
 
 /** Adds the reservations of the node to the sentence `done`. */
-export const outcomeText = (done: string, { unconfirmed, warnings = [] }: Outcome): string => {
+export const outcomeText = (
+  done: string,
+  { unconfirmed, stored, full_nodes: all = 1, warnings = [] }: Outcome,
+): string => {
   const late = `${unconfirmed.join(', ')} did not confirm the change, and may go by the earlier rules until reconnected.`
-  return [done, ...warnings.map((text) => `The node says: ${text}.`), ...(unconfirmed.length > 0 ? [late] : [])].join(
-    ' ',
-  )
+  const risk = stored === 1 && all > 1 ? ['Only one node has this change, so it can be lost with that node.'] : []
+  return [
+    ...risk,
+    done,
+    ...warnings.map((text) => `The node says: ${text}.`),
+    ...(unconfirmed.length > 0 ? [late] : []),
+  ].join(' ')
 }

@@ -4,7 +4,7 @@ import type { Received, RuleSchema, ServiceRulesSchema } from '@rollcall/answers
 export type Rule = Received<typeof RuleSchema>
 export type ServiceRules = Received<typeof ServiceRulesSchema>
 
-export const isOfWholeTeam = ({ service }: Rule): boolean => service.endsWith('/*')
+export const isOfWholeTeam = ({ service }: Rule): boolean => /^[^/]+\/\*$/.test(service)
 
 /** "delete_account", "the whole service". */
 export const coverOf = (rule: Rule): string =>

@@ -40,13 +40,17 @@ export const Rules = ({ service, loaded: { value, error }, tools, nowMs }: Props
   const { rules, only_allowed: onlyAllowed, only_watchers: onlyWatchers } = value
   // Rules concern only calls through a node.
   if (service.calls === undefined && rules.length === 0 && !onlyAllowed && !onlyWatchers) return null
-  const change = (body: object, done: string): void =>
-    run(async () => outcomeText(done, await send('POST', '/v1/rules', body).finally(reload)))
+  const change = (body: object, done: string, ifUnmatched = done): void =>
+    run(async () => {
+      const outcome = await send('POST', '/v1/rules', body).finally(reload)
+      return outcomeText(outcome.unmatched ? ifUnmatched : done, outcome)
+    })
   const targetOf = (pattern = WHOLE): string => `${service.service_id}:${pattern}`
   const disable = (pattern: string, reason: string): void =>
     change(
       { action: 'disable', target: targetOf(pattern), reason },
       `Disabled ${pattern === WHOLE ? 'the whole service' : pattern}.`,
+      'Nothing is disabled yet.',
     )
   const enable = (rule: Rule): void =>
     change(
@@ -107,7 +111,7 @@ const Kind = ({ name, lines, children }: { name: string; lines: JSX.Element[]; c
 const Line = ({ rule, nowMs, children }: { rule: Rule; nowMs: number; children: ComponentChildren }): JSX.Element => (
   <dd>
     <span>
-      <Revealed text={ruleText(rule)} />{' '}
+      <Revealed text={ruleText(rule)} /> {rule.unmatched ? <strong>(matches nothing) </strong> : null}
       <small class="num">
         set by {rule.by === 'admin' ? 'an admin' : 'the team'}, {clockTime(rule.at, nowMs)}
       </small>

@@ -18,6 +18,7 @@ interface Token {
   readonly teams: readonly { readonly developer_id: string; readonly handle?: string }[]
   readonly created_at: string
   readonly expires_at?: string
+  readonly expires_soon?: boolean
   readonly note: string
 }
 
@@ -110,22 +111,28 @@ const TeamTable = ({ teams }: Teams): JSX.Element => (
 
 const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
   if (tokens.length === 0) return <p class="quiet">None.</p>
-  const rows = tokens.toReversed().map(({ id, note, scopes, teams, created_at: created, expires_at: end }) => (
-    <tr key={id}>
-      <th scope="row">
-        <Revealed text={note} />{' '}
-        {end !== undefined && Date.parse(end) <= Date.now() ? <span class="tag">expired</span> : null}
-        <code>{id}</code>
-      </th>
-      <td data-label="Scopes">{scopes.join(', ')}</td>
-      <td data-label="Teams">
-        {teams.map(({ handle, developer_id }) => ownerName(handle ?? developer_id)).join(', ')}
-      </td>
-      <td data-label="Created">{dayOf(created)}</td>
-      <td data-label="Expires" title={end}>
-        {end === undefined ? 'never' : dayOf(end)}
-      </td>
-    </tr>
-  ))
+  const rows = tokens
+    .toReversed()
+    .map(({ id, note, scopes, teams, created_at: created, expires_at: end, expires_soon }) => (
+      <tr key={id}>
+        <th scope="row">
+          <Revealed text={note} />{' '}
+          {end !== undefined && Date.parse(end) <= Date.now() ? (
+            <span class="tag">expired</span>
+          ) : expires_soon ? (
+            <span class="tag warning">expires soon</span>
+          ) : null}
+          <code>{id}</code>
+        </th>
+        <td data-label="Scopes">{scopes.join(', ')}</td>
+        <td data-label="Teams">
+          {teams.map(({ handle, developer_id }) => ownerName(handle ?? developer_id)).join(', ')}
+        </td>
+        <td data-label="Created">{dayOf(created)}</td>
+        <td data-label="Expires" title={end}>
+          {end === undefined ? 'never' : dayOf(end)}
+        </td>
+      </tr>
+    ))
   return <Table kind="tokens num" titles={['Note and id', 'Scopes', 'Teams', 'Created', 'Expires']} rows={rows} />
 }

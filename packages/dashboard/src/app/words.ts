@@ -60,7 +60,14 @@ export const isUnresponsive = ({ state }: ClusterNode): boolean => state !== 'al
 export const isDead = ({ state }: ClusterNode): boolean => state === 'dead'
 
 /** Class that colors the dot of a node. */
-export const nodeTone = (node: ClusterNode): string => (isUnresponsive(node) ? 'gone' : node.ready ? '' : 'waiting')
+export const nodeTone = (node: ClusterNode, cluster: Cluster): string => {
+  if (isUnresponsive(node)) return 'gone'
+  if (!node.ready) return 'waiting'
+  return hasOtherAccess(node, cluster) ? 'silent' : ''
+}
+
+const hasOtherAccess = ({ node_id: id }: ClusterNode, { warnings }: Cluster): boolean =>
+  warnings.some(({ kind, nodes }) => ['weaker_access', 'access_differs'].includes(kind) && nodes.includes(id))
 
 /** Explains what the loss of a node means for its agents, and what to do. */
 export const lossText = (node: ClusterNode): string => {
@@ -146,6 +153,7 @@ export const nodeState = (node: ClusterNode, cluster: Cluster): string => {
   if (node.state === 'dead') return 'lost'
   if (node.state === 'suspect') return 'not answering'
   if (!node.ready) return isNew(node) ? 'joining' : 'not ready'
+  if (hasOtherAccess(node, cluster)) return 'access differs'
   if (node.full) return 'full'
   if (node.mode === 'edge') return 'edge node'
   const self = cluster.nodes.find((one) => one.self)

@@ -1,7 +1,7 @@
 /**
  * Restores the data directory of a node from a backup.
  *
- * The first pass over the file only verifies it. The second pass builds the store in a temporary directory. The key is
+ * The first pass over the file only verifies it. The last pass builds the store in a temporary directory. The key is
  * written first and the store is moved into place last. After a crash the directory has no store, and the restore can be
  * repeated.
  *
@@ -13,8 +13,9 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { lchown, mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { StoreError } from '@rollcall/core'
+import { readMemberRow, StoreError } from '@rollcall/core'
 import { readInputFile, syncFolder, writeSecretFile } from '@rollcall/identity/node'
+import { fromUtf8, parseNodeId } from '@rollcall/protocol'
 import { writeRows } from '@rollcall/store-level'
 import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
 import { KEY_FILE } from '../key.ts'
@@ -34,6 +35,8 @@ const KEPT: ReadonlySet<string> = new Set([CLUSTER_KEY_FILE, ADMIN_TOKEN_FILE, M
 export interface RestoreSummary extends BackupSummary {
   /** Directory with the previous data, if there was any. */
   readonly movedTo: string | undefined
+  /** The other nodes at the time of the backup. A name is empty if it was not known. */
+  readonly members: readonly { readonly id: string; readonly name: string }[]
 }
 
 /**
@@ -56,6 +59,7 @@ export const restoreBackup = async (
     const message = `${dataDir} is not empty (${existing.slice(0, 3).join(', ')}); choose another directory with --data, or move its content aside with --force`
     throw new BackupError('not_empty', message)
   }
+  const members = await membersOf(file)
   const draft = join(dataDir, `.restore-${randomBytes(6).toString('hex')}`)
   try {
     await buildStore(file, join(draft, 'store'))
@@ -64,7 +68,7 @@ export const restoreBackup = async (
     await giveToOwner(dataDir, [join(dataDir, KEY_FILE), join(draft, 'store')])
     await rename(join(draft, 'store'), join(dataDir, 'store'))
     await syncFolder(dataDir)
-    return { ...summary, movedTo }
+    return { ...summary, movedTo, members }
   } finally {
     await rm(draft, { recursive: true, force: true })
   }
@@ -77,6 +81,16 @@ const keyOf = async (file: string): Promise<Uint8Array | undefined> => {
     if (part.kind === 'pair') return undefined
   }
   return undefined
+}
+
+const membersOf = async (file: string): Promise<RestoreSummary['members']> => {
+  const members = []
+  for await (const part of partsOf(file)) {
+    if (part.kind !== 'pair' || part.pair[0] !== 'member') continue
+    const [id, row] = [parseNodeId(fromUtf8(part.pair[1]) ?? ''), readMemberRow(part.pair[2])]
+    if (id !== undefined && row.ok) members.push({ id, name: row.value.name ?? '' })
+  }
+  return members
 }
 
 /** Returns true if the key in the directory stays: it equals the key in the backup, or the backup has none. */

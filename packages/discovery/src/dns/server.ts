@@ -1,4 +1,5 @@
 import type { Clock, Log, MetricsWith, Random } from '@rollcall/core'
+import type { Failure } from '@rollcall/protocol'
 import type { InstanceIndex } from '../instances/instance-index.ts'
 import type { METRICS } from '../metrics.ts'
 import type { Respond } from './listener.ts'
@@ -14,8 +15,8 @@ export interface DnsInit {
   /** Name of the zone, such as `rollcall.internal`. */
   readonly domain: string
   readonly registry: DnsRegistry
-  /** Queries of other addresses are refused. Default: all may ask. */
-  readonly mayAsk?: (address: string) => boolean
+  /** Returns why an address may not ask. Default: all may ask. */
+  readonly denialOf?: (address: string) => Failure | undefined
   readonly instances: InstanceIndex
   readonly clock: Clock
   readonly random: Random
@@ -51,7 +52,7 @@ export const startDns = async (init: DnsInit): Promise<DnsServer> => {
 
 /** Returns a function that never throws, because one packet could otherwise end the process. */
 const responder =
-  (zone: Zone, { log, metrics, mayAsk }: DnsInit): Respond =>
+  (zone: Zone, { log, metrics, denialOf }: DnsInit): Respond =>
   (packet, address, bytesMax) => {
     const query = readQuery(packet)
     if (query === undefined) return undefined
@@ -62,7 +63,8 @@ const responder =
       return response
     }
     try {
-      if (mayAsk?.(address) === false) return write({ code: 'REFUSED' })
+      const denial = denialOf?.(address)
+      if (denial !== undefined) return write({ code: denial.code === 'node_not_ready' ? 'SERVFAIL' : 'REFUSED' })
       return write(typeof question === 'string' ? { code: question } : zone.answer(question, bytesMax(query)))
     } catch (error) {
       log.error('failed to answer a DNS query; returning SERVFAIL', { error })

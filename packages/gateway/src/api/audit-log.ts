@@ -1,7 +1,9 @@
 /** `GET /v1/audit/log`: who changed what, from the audit chains of all nodes (A2). */
 
+import { AuditGapsSchema } from '@rollcall/answers'
 import { isOperator, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
 import { FILTER_CHARS_MAX, field, inQuery, isoTime, pageLimit, scopeDenial, serviceFilter } from '@rollcall/http'
+import type { CallsPort } from '@rollcall/module'
 import { base16, ok } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
@@ -17,6 +19,7 @@ const ChangeSchema = Type.Object({
   team: Type.Optional(Type.String({ description: 'Name of the managed team, or else the handle.' })),
   node: NodeSchema,
   link: Type.Integer({ description: 'Number of the link in the audit chain of that node.' }),
+  copy: Type.Optional(Type.Boolean({ description: 'That node has not accepted the change itself.' })),
   detail: Type.Optional(Type.String()),
   actor: Type.Optional(
     Type.Object(
@@ -30,6 +33,7 @@ const LogSchema = Type.Object({
   changes: Type.Array(ChangeSchema, { description: 'Newest first.' }),
   has_more: Type.Boolean({ description: 'Older changes may match too.' }),
   unanswered: Type.Array(NodeSchema, { description: 'Nodes whose changes are missing.' }),
+  gaps: AuditGapsSchema,
 })
 
 export const auditLogRoute: Route = route({
@@ -43,12 +47,13 @@ export const auditLogRoute: Route = route({
     service: field.text(FILTER_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that was removed.' }),
     since_seconds: field.count({ description: 'Only changes of this many past seconds. Default: all.' }),
     registered_by: field.text(FILTER_CHARS_MAX, {
-      description: 'For admins: only the registrations by this actor, such as token:ID, that are still in effect.',
+      description:
+        'For admins: only the registrations by this actor, such as token:ID, that are still in effect. The update with which a watcher changes its token counts as one.',
     }),
     limit: pageLimit(100, 1_000),
   }),
   docs: { summary: 'List who changed what, at all nodes', tag: 'node', responses: { 200: LogSchema } },
-  handler: async ({ context: { registry, clock }, request: { principal }, query }) => {
+  handler: async ({ context: { registry, clock, calls }, request: { principal }, query }) => {
     const registeredBy = query.registered_by || undefined
     if (registeredBy !== undefined && !isOperator(principal))
       return scopeDenial(principal, 'admin', 'registered_by would reveal actors')
@@ -60,15 +65,21 @@ export const auditLogRoute: Route = route({
       changes: found.changes.map((change) => changeJson(registry, change, principal)),
       has_more: found.hasMore,
       unanswered: found.unanswered.map(nodeJson),
+      gaps: gapsJson(calls, sinceMs),
     })
   },
 })
+
+export const gapsJson = (calls: CallsPort | undefined, sinceMs = 0): Static<typeof AuditGapsSchema> =>
+  (calls?.goneNodes() ?? [])
+    .filter(({ goneMs }) => goneMs >= sinceMs)
+    .map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) }))
 
 const nodeJson = ({ id, name }: LoggedChange['node']): Static<typeof NodeSchema> => ({ node_id: id, name })
 
 const changeJson = (
   { cluster, names }: Registry,
-  { atMs, action, subject, name = '', detail, team: id, node, link, actor, salt }: LoggedChange,
+  { atMs, action, subject, name = '', detail, team: id, node, link, isCopy, actor, salt }: LoggedChange,
   caller: Principal,
 ): Static<typeof ChangeSchema> => {
   const team = id && (cluster.teams.get(id)?.name ?? names.handleOf(id))
@@ -82,6 +93,7 @@ const changeJson = (
     ...(team && { team }),
     node: nodeJson(node),
     link,
+    ...(isCopy && { copy: true }),
     ...(seesActor && { detail: detail ?? '', actor: { ...actor, salt: base16(salt) } }),
   }
 }

@@ -2,12 +2,13 @@
 
 import { AuditReportSchema, deprecated } from '@rollcall/answers'
 import type { AuditChain, AuditLink, AuditReport, Clock } from '@rollcall/core'
-import { field, inQuery, isoTime, pageLimit } from '@rollcall/http'
-import { base16, ok } from '@rollcall/protocol'
+import { field, inQuery, invalidField, isoTime, pageLimit } from '@rollcall/http'
+import { base16, formatSignature, ok, parseNodeId } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
 import { stampOf } from '../views/deprecated.ts'
+import { gapsJson } from './audit-log.ts'
 
 const LinkSchema = Type.Object({
   number: Type.Integer({ description: 'Sequence number; the first link has 1.' }),
@@ -28,6 +29,53 @@ const LinksSchema = Type.Object({
   node_id: Type.String(),
   links: Type.Array(LinkSchema),
   next_after: Type.Optional(Type.Integer({ description: 'Value of after that selects the next page.' })),
+})
+
+const HeadsSchema = Type.Object({
+  heads: Type.Array(
+    Type.Object({
+      number: Type.Integer(),
+      hash: Type.String(),
+      signature: Type.String(),
+      seen_at: Type.String({ format: 'date-time' }),
+    }),
+  ),
+  next_since: Type.Optional(Type.String({ description: 'Value of since that selects the next page.' })),
+})
+const HEADS_AT_ONCE = 1_000
+
+const keptHeadsRoute: Route = route({
+  id: 'listKeptHeads',
+  endpoint: 'GET /v1/audit/heads',
+  access: 'everyone',
+  cost: 'read',
+  served: 'local',
+  query: inQuery({
+    node: field.text(64, { description: 'Id of another node.' }),
+    since: field.text(64, { description: 'A time as in seen_at.' }),
+  }),
+  docs: {
+    summary: "Old heads of another node's audit chain that this node has kept, oldest first",
+    tag: 'node',
+    responses: { 200: HeadsSchema },
+  },
+  handler: async ({ context: { registry }, query }) => {
+    const node = parseNodeId(query.node)
+    if (node === undefined) return invalidField('node', 'the id of a node')
+    const sinceMs = query.since === '' ? 0 : Date.parse(query.since)
+    if (!(sinceMs >= 0)) return invalidField('since', 'a time such as 2027-01-31T12:00:00Z')
+    const kept = await registry.audit.keptHeads(node, sinceMs, HEADS_AT_ONCE + 1)
+    const next = kept[HEADS_AT_ONCE]
+    return ok({
+      heads: kept.slice(0, HEADS_AT_ONCE).map(({ head: { number, hash, signature }, seenAtMs }) => ({
+        number,
+        hash: base16(hash),
+        signature: formatSignature(signature),
+        seen_at: isoTime(seenAtMs),
+      })),
+      next_since: next && isoTime(next.seenAtMs),
+    })
+  },
 })
 
 /** Time for which a report is reused, in durations of its run. */
@@ -82,16 +130,19 @@ export const auditRoutes = ({ clock }: GatewayContext): readonly Route[] => {
         tag: 'node',
         responses: { 200: AuditReportSchema },
       },
-      handler: async ({ context: { registry } }) => {
-        const { firstBrokenId, ...report } = await verify(registry.audit)
+      handler: async ({ context: { registry, calls } }) => {
+        const { firstBrokenId, afterMs, ...report } = await verify(registry.audit)
         return ok({
           node_id: registry.cluster.nodeId,
           ok: report.result === 'ok',
           ...report,
           ...(firstBrokenId === undefined ? {} : { first_broken_id: firstBrokenId }),
+          ...(afterMs === undefined ? {} : { broken_after: isoTime(afterMs) }),
+          gaps: gapsJson(calls),
         })
       },
     }),
+    keptHeadsRoute,
   ]
 }
 
@@ -110,3 +161,11 @@ const linkJson = ({ number, previous, hash, fact }: AuditLink): Static<typeof Li
   attendant: fact.homeNode,
   stamp: fact.stamp === undefined ? stampOf(fact.changedAtMs) : fact.stamp,
 })
+
+/** A link as a node prints it for a collector: with the actor, and with all that its hashes cover. */
+export const auditRecordJson = (link: AuditLink): object => {
+  const { attendant: _, stamp: __, ...json } = linkJson(link)
+  if (link.change === undefined) return json
+  const { action, team, name, detail, actor, salt } = link.change
+  return { ...json, action, developer_id: team, name, detail, actor: { ...actor, salt: base16(salt) } }
+}

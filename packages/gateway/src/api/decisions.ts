@@ -1,4 +1,6 @@
-import { type Field, inBody, isoTime, mapResult, requestContext } from '@rollcall/http'
+import { ConfirmationSchema } from '@rollcall/answers'
+import { type Field, inBody, isoTime, requestContext } from '@rollcall/http'
+import { confirmationJson } from '@rollcall/module'
 import { fail, fromBase64, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
@@ -10,7 +12,12 @@ const BansSchema = Type.Object({
   total: Type.Integer(),
 })
 
-const DecidedSchema = Type.Object({ kind: Type.String(), subjects: Type.Integer(), decision_id: Type.String() })
+const DecidedSchema = Type.Object({
+  kind: Type.String(),
+  subjects: Type.Integer(),
+  decision_id: Type.String(),
+  ...ConfirmationSchema.properties,
+})
 
 const DECISION: Field<Uint8Array> = {
   schema: Type.String({ description: 'Base64.' }),
@@ -48,22 +55,24 @@ export const decisionsRoutes: readonly Route[] = [
     access: 'signed_body',
     cost: 'read',
     served: 'forwarded',
+    takesContents: true,
     body: inBody({ decision: DECISION }, 'empty'),
     docs: {
       summary: 'Remove or ban nodes, entities or developers',
       description:
-        'The cluster key signs the decision, so no token is required. `rollcall cluster remove`, `rollcall ban` and `rollcall unban` create one. Gossip carries it to every node.',
+        'The cluster key signs the decision, so no token is required. `rollcall cluster remove`, `rollcall ban` and `rollcall unban` create one. The answer waits up to 2 s for the other nodes.',
       tag: 'node',
       responses: { 200: DecidedSchema },
     },
-    handler: async ({ context, request, body }) =>
-      mapResult(
-        await context.registry.cluster.decide(body.decision, requestContext(request)),
-        ({ kind, subjects, id }) => ({
-          kind,
-          subjects: subjects.length,
-          decision_id: id,
-        }),
-      ),
+    handler: async ({ context, request, body }) => {
+      const { cluster } = context.registry
+      const decided = await cluster.decide(body.decision, requestContext(request))
+      if (!decided.ok && decided.details?.revoked !== true) return decided
+      const confirmation = confirmationJson(await cluster.confirmation())
+      // Whoever repeats a revocation wants to know whether it has spread by now.
+      if (!decided.ok) return fail(decided.code, decided.message, { ...decided.details, ...confirmation })
+      const { kind, subjects, id } = decided.value
+      return ok({ kind, subjects: subjects.length, decision_id: id, ...confirmation })
+    },
   }),
 ]

@@ -14,10 +14,14 @@ import {
 import type { GatewayContext } from '../context.ts'
 
 const SETTING = { setting: 'registration.policy' }
+const LACKS_POLICY = fail(
+  'node_not_ready',
+  'this node has not yet fetched the policy of the cluster; the request was not applied',
+)
 
 /** Applies the registration policy to an entity. The registry verifies the developer proof. */
 export const mayRegister = (context: GatewayContext, principal: Principal, operation: Operation): Result<undefined> => {
-  if (context.settings.registration.policy !== 'developers' && !isBoundToTeams(principal))
+  if (context.registry.cluster.policy.current.registration.developers === undefined && !isBoundToTeams(principal))
     return admit(context, principal, { what: 'entities of listed developers' })
   const content = operationContent(operation)
   if (!content.ok) return content
@@ -55,11 +59,12 @@ const isBoundToTeams = (principal: Principal): boolean =>
 
 /** Failures name the setting, because the sender signed the request and may not expect that it needs more. */
 const admit = (
-  { settings }: GatewayContext,
+  { registry: { cluster } }: GatewayContext,
   principal: Principal,
   { what, owner }: { readonly what: string; readonly owner?: DeveloperId | undefined },
 ): Result<undefined> => {
-  const { policy, developers: listed } = settings.registration
+  const { policy } = cluster
+  const { needsToken, developers: listed } = policy.current.registration
   const { teams } = asRegistrant(principal)
   if (isBoundToTeams(principal) && !teams.some((team) => team === owner)) {
     const received =
@@ -68,9 +73,11 @@ const admit = (
         : 'belongs to another one'
     return fail('forbidden', `the token registers only for the team ${teams.join(' or ')}, and this ${received}`)
   }
-  if (policy === 'developers' && !listed.some((developer) => developer === owner))
+  if (listed !== undefined && !listed.some((developer) => developer === owner))
     return fail('forbidden', `this node accepts only ${what}`, SETTING)
-  if (policy !== 'token' || allows(principal, 'register')) return ok(undefined)
+  if (allows(principal, 'register')) return ok(undefined)
+  // A node that is not ready refuses the write by itself, with a better reason.
+  if (!needsToken) return policy.certainty === 'unsure' && cluster.readiness().ready ? LACKS_POLICY : ok(undefined)
   const { code, message } = scopeDenial(principal, 'register', 'this node requires one for registrations')
   // Clients of earlier releases expect 403 for a wrong token.
   return fail(isUnknownToken(principal.rejection) ? 'forbidden' : code, message, SETTING)

@@ -1,5 +1,5 @@
 /** `GET /v1/cluster/tokens` lists the tokens of the cluster. Decisions create and revoke them. */
-import type { ClusterToken } from '@rollcall/core'
+import { type ClusterToken, expiresSoon } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import { ok, SCOPES } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
@@ -12,6 +12,9 @@ const TokenSchema = Type.Object({
   teams: Type.Array(Type.Object({ developer_id: Type.String(), handle: Type.Optional(Type.String()) })),
   created_at: Type.String({ format: 'date-time' }),
   expires_at: Type.Optional(Type.String({ format: 'date-time' })),
+  expires_soon: Type.Optional(
+    Type.Boolean({ description: 'True in its last 14 days, or the last fifth of its life if that is shorter.' }),
+  ),
   note: Type.String(),
 })
 
@@ -34,7 +37,10 @@ export const tokenRoutes: readonly Route[] = [
   }),
 ]
 
-const tokenJson = async ({ registry }: GatewayContext, token: ClusterToken): Promise<Static<typeof TokenSchema>> => ({
+const tokenJson = async (
+  { registry, clock }: GatewayContext,
+  token: ClusterToken,
+): Promise<Static<typeof TokenSchema>> => ({
   id: token.id,
   scopes: [...token.scopes],
   teams: await Promise.all(
@@ -46,5 +52,6 @@ const tokenJson = async ({ registry }: GatewayContext, token: ClusterToken): Pro
   ),
   created_at: isoTime(token.createdAtMs),
   ...(token.expiresAtMs && { expires_at: isoTime(token.expiresAtMs) }),
+  ...(expiresSoon(token, clock.wallMs()) && { expires_soon: true }),
   note: token.note,
 })

@@ -203,7 +203,10 @@ const open = async (
   if (start !== '' && matches.some(({ hash }) => hash !== version?.hash))
     return fail('validation_failed', `several versions have a hash that starts with ${quoteText(start)}`)
   const unknown = fail('not_found', `this node kept no version of these tools with the hash ${quoteText(start)}`)
-  if (version === undefined) return unknown
+  if (version === undefined) {
+    const approved = await registry.tools.approved(registry.catalog.of(id)?.id ?? id, start.toLowerCase())
+    return approved ? ok(approved) : unknown
+  }
   if (version.hash === NO_TOOLS) return ok({ version, set: { tools: [] } })
   const profile = held.find(({ hash }) => hash === version.hash)?.profile
   const set = profile

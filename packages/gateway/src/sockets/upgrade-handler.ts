@@ -7,7 +7,6 @@
 
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
-import type { Principal } from '@rollcall/core'
 import type { RouteRules } from '@rollcall/http'
 import {
   addressOf,
@@ -21,6 +20,7 @@ import {
   requestIdOf,
   routeDenial,
   type Transport,
+  watchAccess,
   writeFailure,
 } from '@rollcall/http'
 import { type EntityId, ERRORS, type Failure, fail, ok, type Result } from '@rollcall/protocol'
@@ -53,8 +53,8 @@ interface Admitted {
   readonly context: SocketContext
   /** Entity id, for paths that contain one. */
   readonly id?: EntityId
-  /** The socket closes when the token of this principal ends. */
-  readonly reader?: Principal
+  /** Present if the socket closes when its reader is no longer admitted. Returns a function that cancels this. */
+  readonly watchReader?: (onEnd: () => void) => () => void
   /** Present if a module speaks on the socket. */
   readonly takeOver?: Route['upgrade']
 }
@@ -141,12 +141,17 @@ export class UpgradeHandler {
     const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
     if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
     const principal = await authenticator.principalOf(request)
-    const denial = routeDenial(this.#context, { raw: request, principal, forwarded: undefined }, declared)
+    const arrival = { raw: request, principal, forwarded: undefined }
+    const denial = routeDenial(this.#context, arrival, declared)
     if (denial !== undefined) return denial
     const context = this.#context
     if (route.kind === 'activity') {
       const rejection = feeds.limitFailure(caller.address)
-      return rejection === undefined ? ok({ context, reader: principal }) : this.#countRejected(rejection)
+      if (rejection !== undefined) return this.#countRejected(rejection)
+      return (
+        context.readAccess.streamDenial(principal) ??
+        ok({ context, watchReader: (onEnd) => watchAccess(context, arrival, declared, onEnd) })
+      )
     }
     const isZynd = route.kind === 'zynd' || route.kind === 'documented'
     if (isZynd && !settings.security.zyndSignatures) return zyndSignaturesDisabled('this form of heartbeat')
@@ -171,10 +176,10 @@ export class UpgradeHandler {
     this.#websockets.handleUpgrade(request, socket, head, (ws) => {
       this.#observe(upgrade, 101)
       if (route !== undefined) this.#createSocket(ws, caller, route, admitted)
-      if (admitted.reader === undefined) return
+      if (admitted.watchReader === undefined) return
       ws.once(
         'close',
-        this.#context.authenticator.watch(admitted.reader, () => ws.closeAs('token_ended')),
+        admitted.watchReader(() => ws.closeAs('token_ended')),
       )
     })
   }

@@ -188,6 +188,7 @@ export class ScriptedRegistry implements Registry {
   readonly cluster: Cluster = {
     tokens: new ClusterTokens(),
     teams: { list: () => [], get: () => undefined },
+    confirmation: async () => ({ unconfirmed: [], stored: 1, fullNodes: 1 }),
     knowsRevocations: () => true,
     isClusterKey: () => false,
     isMember: () => true,

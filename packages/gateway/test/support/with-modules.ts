@@ -1,4 +1,7 @@
 /** Puts a gateway and the modules of a node together, around any registry. */
+
+import { effectivePolicy } from '@rollcall/core'
+import { policySettingsOf } from '@rollcall/protocol'
 import { Authenticator } from '../../../http/src/index.ts'
 import { Parts } from '../../../module/src/index.ts'
 import { ClosingStack } from '../../../node/src/closing-stack.ts'
@@ -33,6 +36,9 @@ export const startWithModules = async ({ routes = [], ...given }, settings = {})
     config: configWith(pick(false)),
     ...given,
   }
+  // A node gives its settings for access to the runtime, which these tests create without them.
+  const current = effectivePolicy(policySettingsOf(init.config), [])
+  init.registry.cluster.policy = { current, certainty: 'sure', subscribe: () => () => undefined }
   const store = new MemoryStore()
   await store.open()
   const atStop = stack.push.bind(stack)

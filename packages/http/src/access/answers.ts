@@ -17,7 +17,7 @@ export const sendDenial = (
   denial: Failure,
 ): FastifyReply => {
   const { absentCode } = declared
-  if (absentCode !== undefined && reply.request.principal.rejection === undefined)
+  if (absentCode !== undefined && denial.code !== 'node_not_ready' && reply.request.principal.rejection === undefined)
     return sendFailure(
       reply,
       fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
@@ -39,17 +39,6 @@ const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyRepl
   const dialed = { headers, nodeUrl: info.url, path, trustProxy: settings.http.trustProxy } as const
   const challenge = challengeOf(denial, principal, login?.challengeParameters(dialed))
   if (challenge !== undefined) reply.header('www-authenticate', challenge)
-}
-
-/** Closes a stream when the token of its reader is revoked or expires. */
-export const endWithToken = (
-  { authenticator }: Pick<HttpContext, 'authenticator'>,
-  { raw, request }: FastifyReply,
-): void => {
-  raw.once(
-    'close',
-    authenticator.watch(request.principal, () => raw.destroy()),
-  )
 }
 
 export const shownToCaller = (shared: HttpContext, reply: FastifyReply, result: Result<unknown>): Result<unknown> => {

@@ -1,6 +1,6 @@
 /** Turns the token of a request into a principal, and reports when that token ends. */
 import type { IncomingMessage } from 'node:http'
-import { ANONYMOUS, type Clock, type Principal } from '@rollcall/core'
+import { ANONYMOUS, allows, type Clock, type Principal, writesFor } from '@rollcall/core'
 import { type Failure, fail, type Result, withoutTeamKey } from '@rollcall/protocol'
 
 /** One kind of tokens. */
@@ -40,8 +40,8 @@ export class Authenticator {
   readonly #sources: readonly TokenSource[]
   readonly #clock: Clock
   readonly #tokens = new WeakMap<Principal, string>()
-  /** Listeners by token. */
-  readonly #watched = new Map<string, Set<() => void>>()
+  /** By token: the listeners, each with the principal that was admitted. */
+  readonly #watched = new Map<string, Map<() => void, Principal>>()
   #cancelTimer: (() => void) | undefined
 
   constructor(init: { readonly sources: readonly TokenSource[]; readonly clock: Clock }) {
@@ -73,9 +73,9 @@ export class Authenticator {
   watch(principal: Principal, onEnd: () => void): () => void {
     const token = this.#tokens.get(principal)
     if (token === undefined) return () => {}
-    const listeners = this.#watched.get(token) ?? new Set()
+    const listeners = this.#watched.get(token) ?? new Map<() => void, Principal>()
     const listener = (): void => onEnd()
-    this.#watched.set(token, listeners.add(listener))
+    this.#watched.set(token, listeners.set(listener, principal))
     this.#cancelTimer ??= this.#clock.schedule(RECHECK_MS, () => this.#recheck())
     return () => {
       if (listeners.delete(listener) && listeners.size === 0) this.#watched.delete(token)
@@ -91,6 +91,11 @@ export class Authenticator {
     return this.watch(principal, () => expiresAtMs > this.#clock.wallMs() && onEnd())
   }
 
+  /** Call it after a change of the policy. It also ends what a login has begun with a scope or a team that it no longer has. */
+  onGrantsChanged(): void {
+    for (const token of this.#watched.keys()) void this.#endIfInvalid(token, hasLostRights)
+  }
+
   #principal(token: string, checked: Result<Principal>): Principal {
     if (!checked.ok) return { ...ANONYMOUS, rejection: checked }
     this.#tokens.set(checked.value, token)
@@ -102,13 +107,18 @@ export class Authenticator {
     for (const token of this.#watched.keys()) void this.#endIfInvalid(token)
   }
 
-  async #endIfInvalid(token: string): Promise<void> {
-    const { rejection, expiresAtMs = Number.POSITIVE_INFINITY } = await this.holderOf(token)
+  async #endIfInvalid(token: string, isWeaker?: typeof hasLostRights): Promise<void> {
+    const now = await this.holderOf(token)
+    const isValid = now.rejection === undefined && (now.expiresAtMs ?? Number.POSITIVE_INFINITY) > this.#clock.wallMs()
     const listeners = this.#watched.get(token)
-    if (listeners === undefined || (rejection === undefined && expiresAtMs > this.#clock.wallMs())) return
-    this.#watched.delete(token)
-    const ended = [...listeners]
-    listeners.clear()
+    if (listeners === undefined || (isValid && isWeaker === undefined)) return
+    const ended = [...listeners].flatMap(([listener, before]) => (!isValid || isWeaker?.(before, now) ? listener : []))
+    for (const listener of ended) listeners.delete(listener)
+    if (listeners.size === 0) this.#watched.delete(token)
     for (const listener of ended) listener()
   }
 }
+
+const hasLostRights = (before: Principal, now: Principal): boolean =>
+  before.scopes.some((scope) => !allows(now, scope)) ||
+  before.teams.some((team) => !now.teams.includes(team) || (writesFor(before, team) && !writesFor(now, team)))

@@ -30,12 +30,27 @@ export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'
 export const routeDenial = (
   gate: Gate,
   arrival: Arrival,
-  { access, view, admitsCallers }: RouteRules,
+  { access, view, admitsCallers, admitsClusterKey }: RouteRules,
 ): Failure | undefined => {
   if (admitsCallers && allows(arrival.principal, 'call')) return undefined
   if (access === 'everyone') return readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
   if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token' || access === 'team'))
     return fail('forbidden', 'an edge node cannot pass on the requests of operators; send this one to the node itself')
-  return denialOf(access, arrival.principal)
+  return admitsClusterKey && arrival.principal.hasClusterKey ? undefined : denialOf(access, arrival.principal)
+}
+
+/** Calls `onEnd` when the token of a stream ends, or a new policy no longer admits its reader. Returns a function that cancels this. */
+export const watchAccess = (
+  context: Gate & Pick<HttpContext, 'authenticator' | 'registry'>,
+  arrival: Arrival,
+  rules: RouteRules,
+  onEnd: () => void,
+): (() => void) => {
+  const stopWatching = context.authenticator.watch(arrival.principal, onEnd)
+  const unsubscribe = context.registry.cluster.policy.subscribe(() => routeDenial(context, arrival, rules) && onEnd())
+  return () => {
+    stopWatching()
+    unsubscribe()
+  }
 }

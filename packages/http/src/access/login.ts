@@ -5,14 +5,16 @@ import type { TokenSource } from './authenticator.ts'
 
 export interface Login {
   readonly tokens: TokenSource
+  /** A policy can change that while the node runs. Without an issuer, the other methods return false or undefined. */
+  hasIssuer(): boolean
   /** Returns true if a JSON Web Token with this audience is meant for nodes. */
   isAudience(name: string): boolean
   /** Returns what a client needs to log in at this origin of the relay. */
-  relayResource(origin: string): RelayResource
+  relayResource(origin: string): RelayResource | undefined
   /** Returns the claims of the caller's token in words, or undefined if this node has verified no login for it. */
   describeClaims(principal: Principal): string | undefined
   /** Returns the parameters of `WWW-Authenticate` that tell a client where to log in. */
-  challengeParameters(dialed: Dialed): Readonly<Record<string, string>>
+  challengeParameters(dialed: Dialed): Readonly<Record<string, string>> | undefined
   /** Returns the source for `connect-src` with which the dashboard can exchange its code for a token. */
   tokenEndpointSource(): string | undefined
 }

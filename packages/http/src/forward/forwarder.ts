@@ -32,7 +32,7 @@ const RUNNING_PER_ADDRESS_MAX = 512
 
 type ForwarderInit = Pick<
   HttpContext,
-  'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'readAccess' | 'authenticator'
+  'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'registry' | 'readAccess' | 'authenticator'
 > & {
   readonly signer: Signer
   /** Returns the URLs of the full nodes that serve requests. */
@@ -133,7 +133,8 @@ export class Forwarder {
 
   #rejectionOf({ headers, callerAddress, forwarded, declared, principal }: FastifyRequest): Failure | undefined {
     // A full node of release 0.3 would report a missing token.
-    const needsToken = declared?.access === 'registrant' && this.#init.settings.registration.policy === 'token'
+    const needsToken =
+      declared?.access === 'registrant' && this.#init.registry.cluster.policy.current.registration.needsToken
     if (needsToken && principal.rejection !== undefined) return principal.rejection
     if (headers.via?.includes(VIA) === true || forwarded !== undefined)
       return fail('node_not_ready', 'passed on twice: http.public_url of a full node leads to an edge node')

@@ -2,8 +2,8 @@
 
 import { fail, OPERATOR_PROOF_HEADER, ok, type Result } from '@rollcall/protocol'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { endWithToken, sendDenial, shownToCaller } from '../access/answers.ts'
-import { routeDenial } from '../access/gate.ts'
+import { sendDenial, shownToCaller } from '../access/answers.ts'
+import { routeDenial, watchAccess } from '../access/gate.ts'
 import { isOwner, mayBeOwner, provenCaller } from '../access/owner.ts'
 import type { HttpContext } from '../context.ts'
 import type { Forwarder } from '../forward/forwarder.ts'
@@ -43,11 +43,18 @@ export const mountRoute = <Context extends HttpContext>(
       if (headers !== undefined) reply.headers(headers)
       if (disabled !== undefined) return sendFailure(reply, fail('not_found', disabled))
       if (request.headers[OPERATOR_PROOF_HEADER] !== undefined) request.principal = await provenCaller(shared, request)
-      const denial = routeDenial(shared, request, declared)
+      const denial =
+        routeDenial(shared, request, declared) ??
+        (declared.endless === true ? shared.readAccess.streamDenial(request.principal) : undefined)
       if (denial !== undefined && !mayBeOwner(declared, request)) return sendDenial(shared, reply, declared, denial)
+      const wasSure = shared.registry.cluster.policy.certainty === 'sure'
       const foreign = declared.checksOrigin && originFailure(request, shared.settings.security.corsOrigins)
       if (foreign !== undefined) return send(reply, foreign)
-      if (declared.endless !== undefined) endWithToken(shared, reply)
+      if (declared.endless !== undefined)
+        reply.raw.once(
+          'close',
+          watchAccess(shared, request, declared, () => reply.raw.destroy()),
+        )
       if (forwarder !== undefined) return forwarder.forward(request, reply)
       warn(reply, warningsFor(request))
       const call = callOf(declared, shared, request, reply.code(status))
@@ -57,6 +64,10 @@ export const mountRoute = <Context extends HttpContext>(
         if (!owns.value) return sendDenial(shared, reply, declared, denial)
       }
       const result = shownToCaller(shared, reply, call.ok ? await answer(declared, call.value) : call)
+      // A joining node may have fetched the answer from its first peer, and learned of a policy meanwhile (P9).
+      const lateDenial =
+        wasSure || denial !== undefined || reply.sent ? undefined : routeDenial(shared, request, declared)
+      if (lateDenial !== undefined) return sendDenial(shared, reply, declared, lateDenial)
       if (!result.ok) return send(reply, result)
       return reply.sent ? reply : reply.send(isExtensible ? withWarnings(reply, result.value) : result.value)
     },

@@ -37,6 +37,8 @@ export interface RouteRules {
   readonly view?: View
   /** Also admits a token that may call but not read. The handler then shows it only what it may use. */
   readonly admitsCallers?: true
+  /** Also admits a request that the cluster key has signed, in place of an admin. */
+  readonly admitsClusterKey?: true
   /** Answers a caller that may not read as if nothing had this id. Zynd's SDKs then register, but stop at a 401. */
   readonly absentCode?: 'entity_not_found' | 'developer_not_found' | 'service_not_found'
   /**

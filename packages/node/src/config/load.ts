@@ -16,6 +16,8 @@ export type LoadedConfig =
   | {
       readonly ok: true
       readonly config: Config
+      /** Path of the settings file, or empty. */
+      readonly file: string
       readonly sources: ReadonlyMap<SettingKey, string>
       /** One sentence for each setting that the operator should change. */
       readonly warnings: readonly string[]
@@ -76,5 +78,5 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
   }
   const config = configOf(SETTINGS, values)
   if (problems.length === 0) problems.push(...contradictions(config))
-  return problems.length === 0 ? { ok: true, config, sources, warnings } : { ok: false, problems }
+  return problems.length === 0 ? { ok: true, config, file, sources, warnings } : { ok: false, problems }
 }

@@ -84,7 +84,7 @@ const SYNTAX_HINTS: readonly (readonly [RegExp, string])[] = [
   [/invalid (?:value|number|date)|leading zero/, '; expected "text" in straight quotes, a number, true or false'],
 ]
 
-const fileProblem = (path: string, error: unknown): string => {
+export const fileProblem = (path: string, error: unknown, kind = 'configuration file'): string => {
   if (error instanceof TomlError) {
     const [what = ''] = error.message.split('\n')
     const [, usual = ''] = SYNTAX_HINTS.find(([pattern]) => pattern.test(what)) ?? []
@@ -92,9 +92,9 @@ const fileProblem = (path: string, error: unknown): string => {
     const hint = /[^\S \t]|\u200b/.test(line)
       ? '; the line has a no-break space or a similar one; type it again'
       : usual
-    return `invalid configuration file ${path}: line ${error.line}, column ${error.column}: ${what.trim()}${hint}.`
+    return `invalid ${kind} ${path}: line ${error.line}, column ${error.column}: ${what.trim()}${hint}.`
   }
-  return `cannot read configuration file ${path}: ${error instanceof Error ? error.message : String(error)}.`
+  return `cannot read ${kind} ${path}: ${error instanceof Error ? error.message : String(error)}.`
 }
 
 const SECTIONS: ReadonlySet<string> = new Set(SETTINGS.map(({ key }) => splitKey(key)[0]))

@@ -4,8 +4,9 @@ import { parse } from 'smol-toml'
 type Document = Readonly<Record<string, unknown>>
 
 /** Parses a file. Its comments may have any encoding. @throws TomlError, or Error like `readTextFile`. */
-export const readTomlFile = (path: string): Document => {
-  const bytes = readInputFile(path)
+export const readTomlFile = (path: string): Document => parseTomlFile(readInputFile(path), path)
+
+export const parseTomlFile = (bytes: Uint8Array, path: string): Document => {
   const text = decodeText(bytes)
   if (text !== undefined) return parse(text)
   const document = withLostCharacters(bytes)

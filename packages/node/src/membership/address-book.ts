@@ -11,7 +11,7 @@ export interface AddressBookInit {
   readonly config: Config
   /** As saved at the start. */
   readonly membership: Membership
-  readonly mesh: Pick<LibP2pMesh, 'knownPeers' | 'connectedPeers' | 'forget'>
+  readonly mesh: Pick<LibP2pMesh, 'knownPeers' | 'connectedPeers' | 'forget' | 'addresses'>
   readonly state: Pick<RegistryState, 'members' | 'decisions' | 'ready'>
   readonly store: Store
   readonly clock: Clock
@@ -67,7 +67,9 @@ export class AddressBook {
     this.#update()
     const known = new Map(mesh.knownPeers().map(({ id, addresses }) => [id, addresses]))
     const members = [...this.#entries.keys()].map((id) => ({ id, addresses: known.get(id) ?? [] }))
-    const current = { addresses: this.#invitedTo, members }
+    // With port 0, the system has chosen one.
+    const [port = '/tcp/0/'] = /\/tcp\/\d+\//.exec(mesh.addresses().join()) ?? []
+    const current = { addresses: this.#invitedTo, members, listen: config.mesh.listen.replace('/tcp/0/', port) }
     const text = JSON.stringify(current)
     if (text === this.#savedText) return true
     try {

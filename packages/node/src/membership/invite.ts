@@ -1,9 +1,12 @@
 import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { MEMBERSHIP_FILE } from '@rollcall/data'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { issueCertificate, type NodeId, nodeIdOf } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
 import { ClusterKeyError } from './cluster-key.ts'
 import { ADDRESSES_MAX, formatInvitation, parseInvitation } from './invitation.ts'
+import { readMembershipFile } from './saved-membership.ts'
 import { requireClusterKey } from './sign-decision.ts'
 
 export interface InviteOptions {
@@ -34,6 +37,13 @@ export const invite = async (config: Config, options: InviteOptions): Promise<In
   const read = parseInvitation(invitation)
   if (!read.ok) throw new ClusterKeyError(`an invitation holds at most ${ADDRESSES_MAX} addresses: ${read.message}`)
   return { nodeId, invitation, addresses }
+}
+
+/** Replaces `mesh.listen` by the address at which the node of this data directory listens, or last did. */
+export const withActualListen = async (config: Config): Promise<Config> => {
+  const saved = await readMembershipFile(join(config.node.dataDir, MEMBERSHIP_FILE))
+  const listen = saved !== undefined && 'listen' in saved ? saved.listen : undefined
+  return listen === undefined ? config : { ...config, mesh: { ...config.mesh, listen } }
 }
 
 /** Lists the addresses at which other machines can reach this node. */

@@ -23,6 +23,8 @@ export interface Membership {
   readonly addresses: readonly string[]
   /** The other members. */
   readonly members: readonly KnownPeer[]
+  /** Where the node last listened. Only the file has it, for `cluster invite`, which does not know the node's flags. */
+  readonly listen?: string
 }
 
 const FORMAT = 1
@@ -64,6 +66,7 @@ export const readMembershipFile = async (path: string): Promise<Membership | { p
       certificate: bytesOf('certificate', file.certificate, CERTIFICATE_BYTES),
       addresses,
       members: membersOf(file.members),
+      ...(typeof file.listen === 'string' && isMultiaddr(file.listen) && { listen: file.listen }),
     }
   } catch (error) {
     return error instanceof Error && 'code' in error && error.code === 'ENOENT'
@@ -89,6 +92,7 @@ export const saveMembership = async (store: Store, path: string, membership: Mem
     certificate: Buffer.from(certificate).toString('base64url'),
     addresses,
     members,
+    listen: membership.listen,
   }
   await writeSecretFile(path, `${JSON.stringify(content, undefined, 2)}\n`, { overwrite: true, isOnlyWriter: true })
 }

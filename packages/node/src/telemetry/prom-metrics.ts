@@ -1,5 +1,4 @@
 import {
-  type GaugeName,
   type HistogramName,
   type Labels,
   METRICS,
@@ -55,7 +54,8 @@ export class PromMetrics implements Metrics<string, string> {
     if (state !== undefined) this.#gauges.get(name)?.set({ state }, value)
   }
 
-  clear(name: GaugeName): void {
+  clear(name: string): void {
+    this.#counters.get(name)?.reset()
     this.#gauges.get(name)?.reset()
   }
 

@@ -6,6 +6,8 @@ import {
   type Cluster,
   type ClusterView,
   type Comparison,
+  type Confirmation,
+  deedsOfDecision,
   type History,
   isRefused,
   type Mesh,
@@ -34,7 +36,7 @@ import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Projection } from '../search/projection.ts'
 import { problemOfDecision } from './decision-problem.ts'
-import { asDecider, changeOf, deedsOfDecision } from './deeds.ts'
+import { asDecider, changeOf } from './deeds.ts'
 import { HomeCounts } from './home-counts.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
@@ -47,7 +49,8 @@ export interface ClusterServiceInit {
   readonly random: Random
   readonly url: string
   readonly clusterKey: Uint8Array
-  readonly peers: Pick<Peers, 'decisions' | 'comparer' | 'roundTrips'>
+  readonly peers: Pick<Peers, 'decisions' | 'confirmations' | 'comparer' | 'roundTrips'>
+  readonly policy: Cluster['policy']
   readonly health: ClusterHealth
   readonly history: History
   readonly readiness: Readiness
@@ -68,6 +71,7 @@ const STATUS_KINDS: ReadonlySet<string> = new Set(['active', 'inactive'])
 export class ClusterService implements Cluster {
   readonly tokens: Cluster['tokens']
   readonly teams: Cluster['teams']
+  readonly policy: Cluster['policy']
   readonly #init: ClusterServiceInit
   readonly #homes: HomeCounts
 
@@ -76,11 +80,13 @@ export class ClusterService implements Cluster {
     this.#homes = new HomeCounts(init)
     const { tokens, teams } = init.state.decisions
     this.teams = teams
+    this.policy = init.policy
     this.tokens = {
       find: (sha256) => tokens.find(sha256),
       isRevoked: (id) => init.peers.decisions.isRevoked(id),
       list: () => tokens.list(),
       noteUse: (token) => init.health.tokenUse.note(token),
+      expiring: () => init.health.tokenUse.expiring(),
     }
   }
 
@@ -149,8 +155,13 @@ export class ClusterService implements Cluster {
     const problem =
       problemOfDecision(state, decision.value, clock.wallMs()) ?? (isRevocation ? undefined : storeFailure)
     const taken = await peers.decisions.submit(bytes, problem, changes)
-    if (!taken.ok || (await this.#isStored('both'))) return taken
+    const isRepeated = !taken.ok && taken.details?.revoked === true
+    if ((!taken.ok && !isRepeated) || (await this.#isStored('both'))) return taken
     return isRevocation ? REVOCATION_NOT_STORED : readiness.unfinishedWrite()
+  }
+
+  confirmation(): Promise<Confirmation> {
+    return this.#init.peers.confirmations.wait()
   }
 
   async #isStored(queues: QueueSelection): Promise<boolean> {

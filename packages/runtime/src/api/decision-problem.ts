@@ -1,5 +1,13 @@
 import { featureProblem, type RegistryState } from '@rollcall/core'
-import { type Failure, fail, LIMITS, type SignedDecision } from '@rollcall/protocol'
+import {
+  type Failure,
+  fail,
+  formatPolicySettings,
+  LIMITS,
+  type PolicyContent,
+  parsePolicySettings,
+  type SignedDecision,
+} from '@rollcall/protocol'
 
 /**
  * Returns the reason why the operator cannot submit a decision now. Peers pass on only accepted ones. Each kind has its own
@@ -24,9 +32,24 @@ export const problemOfDecision = (
   }
   if (decision.grant === undefined)
     return decisions.aboutSubjects < LIMITS.decisionsMax
-      ? decision.team && featureProblem(state, 'teams')
+      ? ((decision.team && featureProblem(state, 'teams')) ??
+          (decision.policy && policyProblem(state, decision.policy)))
       : fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
   return tokens.size < LIMITS.tokensMax
     ? featureProblem(state, 'tokens')
     : fail('forbidden', `this cluster has minted ${LIMITS.tokensMax} tokens, the maximum; use access.issuers for more`)
+}
+
+const policyProblem = (state: RegistryState, { replaces, text }: PolicyContent): Failure | undefined => {
+  // Until then, it does not know all members and their features.
+  if (!state.ready)
+    return fail('node_not_ready', 'this node has not yet synced with the cluster; the policy was not applied')
+  if (formatPolicySettings(parsePolicySettings(text)) !== text)
+    return fail(
+      'validation_failed',
+      'the policy has settings that this node does not know; use the command of its version',
+    )
+  if (state.policy.applied.some(({ id }) => !replaces.includes(id)))
+    return fail('validation_failed', 'another policy was applied meanwhile; repeat the command to see the difference')
+  return featureProblem(state, 'policy')
 }

@@ -2,13 +2,14 @@
 import {
   type Clock,
   featureProblem,
-  nodeName,
+  isUsable,
   type Random,
   type RegistryState,
   type RequestContext,
   type RuleBook,
   type RuleOutcome,
   type RulePlan,
+  recordOf,
 } from '@rollcall/core'
 import {
   decodeRule,
@@ -18,16 +19,16 @@ import {
   type MemberSigner,
   ok,
   type Result,
-  RULE_LIMITS,
   type RuleDraft,
   type SignedRule,
-  STRICTER,
   signRule,
 } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
+import { confirmationOf } from '../replication/confirmations.ts'
 import type { RuleSync } from '../replication/rule-sync.ts'
 import { changeOf } from './deeds.ts'
 import type { Readiness } from './readiness.ts'
+import { excessOf } from './rule-limits.ts'
 
 export interface RuleServiceInit {
   readonly state: RegistryState
@@ -38,6 +39,9 @@ export interface RuleServiceInit {
   readonly readiness: Readiness
   readonly sync: Pick<RuleSync, 'spread'>
 }
+
+/** Turning approval on for thousands of services must not push out all earlier records. This node logs the rest by itself. */
+const SHARED_RECORDS_MAX = 2_000
 
 const AT_EDGE = fail('forbidden', 'an edge node changes no rules; send this request to a full node', { mode: 'edge' })
 
@@ -92,9 +96,8 @@ export class RuleService implements RuleBook {
     this.#last = Promise.allSettled([storing])
     const stored = await storing
     if (!stored.ok) return stored
-    const confirmed = stored.value ? await sync.spread() : undefined
-    const others = [...state.members.all()].filter(({ id }) => confirmed?.includes(id) === false)
-    return ok({ deed: stored.value?.deed, unconfirmed: others.map((member) => nodeName(member.id, member)) })
+    // Also without a change, because the caller may be repeating one that had not spread.
+    return ok({ deeds: stored.value?.deeds ?? [], ...confirmationOf(state, await sync.spread()) })
   }
 
   /** Resolves with undefined if there was nothing to change. */
@@ -102,17 +105,22 @@ export class RuleService implements RuleBook {
     const { state, loop, readiness, random } = this.#init
     const planned = state.isEdge() ? AT_EDGE : (readiness.rejectsWrites() ?? plan())
     if (!planned.ok) return planned
-    const { drafts, deed } = planned.value
+    const { drafts, deeds } = planned.value
     if (drafts.length === 0) return ok(undefined)
-    const problem = featureProblem(state, drafts.some(isBookkeeping) ? 'records' : 'rules') ?? this.#excess(drafts)
+    const problem = featureProblem(state, drafts.some(isBookkeeping) ? 'records' : 'rules') ?? this.excessOf(drafts)
     if (problem !== undefined) return problem
     const rules: SignedRule[] = []
-    for (const draft of drafts) {
+    const changes = deeds.flatMap((deed) => changeOf(deed, context, random) ?? [])
+    const shared = isUsable(state, 'records') ? changes.slice(0, SHARED_RECORDS_MAX) : []
+    const oldest = state.rules.oldestRecords(shared.length)
+    const records = shared.map((change, at) => recordOf(change, oldest[at]?.item))
+    // A peer that has fetched a change then also has its record.
+    for (const draft of [...records, ...drafts]) {
       const signed = this.#sign(draft, rules.at(-1)?.timeMs ?? 0)
       if (!signed.ok) return fail('payload_too_large', `the rule is too large: ${signed.message}`)
       rules.push(signed.value)
     }
-    if (!loop.submit({ type: 'rules', rules, change: deed && changeOf(deed, context, random) }))
+    if (!loop.submit({ type: 'rules', rules, changes }))
       return fail('rate_limited', 'queue full; the request was not applied, retry later')
     return (await loop.unlessFailing(loop.settled('clients').then(() => planned))) ?? readiness.unfinishedWrite()
   }
@@ -124,20 +132,7 @@ export class RuleService implements RuleBook {
     return decodeRule(signRule(signer, { values: [], note: '', ...draft, timeMs }, ids))
   }
 
-  #excess(drafts: readonly RuleDraft[]): Failure | undefined {
-    const { rules } = this.#init.state
-    const { rulesMax, reserve, ofTeamMax, ofServiceMax, accountsMax } = RULE_LIMITS
-    const added = drafts.filter((draft) => rules.get(draft) === undefined)
-    const [first] = added
-    if (first === undefined) return undefined
-    const full = (who: string, max: number): Failure =>
-      fail('registry_full', `${who} would have more than ${max} rules, with those that were taken back`)
-    if (first.kind === 'account')
-      return rules.countOfKind('account') < accountsMax ? undefined : full('the accounts of callers', accountsMax)
-    const stops = added.every(({ kind, isOfAdmin }) => isOfAdmin && STRICTER[kind] === 'on')
-    if (rules.size + added.length > rulesMax + (stops ? reserve : 0)) return full('the cluster', rulesMax)
-    if (stops || first.kind === 'approved') return undefined
-    if (rules.countOf(first.team) + added.length > ofTeamMax) return full('the team', ofTeamMax)
-    return rules.of(first).length + added.length > ofServiceMax ? full('the service', ofServiceMax) : undefined
+  excessOf(drafts: readonly RuleDraft[]): Failure | undefined {
+    return excessOf(this.#init.state, drafts)
   }
 }

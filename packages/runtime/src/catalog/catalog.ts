@@ -16,6 +16,7 @@ import {
   instanceOf,
   instancesOf,
   isImplied,
+  isOpenToAll,
   isWatcherGone,
   type RegistryState,
   type Resolved,
@@ -44,7 +45,6 @@ import type { Directory } from '../api/directory.ts'
 import type { OwnedServices } from '../api/services.ts'
 import type { Views } from '../api/views.ts'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
-import type { RuntimeSettings } from '../settings.ts'
 import type { UptimeRecorder } from '../uptime/recorder.ts'
 import { QuietChanges } from './changes.ts'
 import { headOf, headOfEntity, memberIdsOf } from './members.ts'
@@ -53,7 +53,6 @@ import { Ranking } from './ranking.ts'
 
 export interface CatalogInit {
   readonly state: RegistryState
-  readonly settings: Pick<RuntimeSettings, 'isOpenToAll'>
   readonly clock: Clock
   readonly signatures: SignatureVerifier
   readonly directory: Directory
@@ -149,9 +148,9 @@ export class ServiceCatalog implements Catalog {
   }
 
   async isContested(id: ServiceId): Promise<boolean> {
-    const { state, settings } = this.#init
+    const { state } = this.#init
     const head = headOf(state, id)
-    if (head === undefined || head.developerId !== undefined || settings.isOpenToAll === false) return false
+    if (head === undefined || head.developerId !== undefined || !isOpenToAll(state.policy)) return false
     const entities = this.entities(id)
     const addresses = new Set(routable(entities).map(({ record }) => addressOf(record)))
     if (addresses.size < 2) return false

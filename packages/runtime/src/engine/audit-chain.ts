@@ -7,6 +7,7 @@ import {
   breakOf,
   type Clock,
   GENESIS,
+  HeadCheck,
   type Log,
   type Mesh,
   type RegistryState,
@@ -25,6 +26,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
+import { KeptHeads } from './kept-heads.ts'
 
 export interface AuditChainInit {
   readonly state: RegistryState
@@ -44,11 +46,13 @@ const SLICE = 1_000
 const ANCHOR = utf8('audit_anchor')
 
 export class StoredAuditChain {
+  readonly heads: KeptHeads
   readonly #init: AuditChainInit
   #pruning = false
 
   constructor(init: AuditChainInit) {
     this.#init = init
+    this.heads = new KeptHeads(init)
   }
 
   async links({ after, limit }: { readonly after: number; readonly limit: number }): Promise<AuditLink[]> {
@@ -65,12 +69,14 @@ export class StoredAuditChain {
   async verify(): Promise<AuditReport> {
     const { state } = this.#init
     const { number: length } = state.auditHead
-    const witnessed = await this.#witnessedHeads(length)
+    const [witnessed, kept] = await Promise.all([this.#witnessedHeads(length), this.heads.ofThisNode()])
+    // A head that was also kept has a time, which the report then names.
+    const latest = witnessed.filter(({ head }) => !kept.some((one) => equalBytes(one.head.hash, head.hash)))
     const witnesses = witnessed.map(({ peer }) => peer)
     for (;;) {
       const anchor = await this.#anchor()
       const oldest = Math.min(anchor.number + 1, length)
-      const broken = await this.#findBreak(anchor, witnessed)
+      const broken = await this.#findBreak(anchor, latest, new HeadCheck(kept, anchor.number + 1))
       if (broken === undefined) {
         return { result: witnesses.length > 0 ? 'ok' : 'tail_unwitnessed', length, oldest, witnesses }
       }
@@ -92,6 +98,7 @@ export class StoredAuditChain {
     if (this.#pruning) return
     this.#pruning = true
     try {
+      await this.heads.prune()
       for (;;) {
         const anchor = await this.#anchor()
         const surplus = Math.min(SLICE, state.auditHead.number - anchor.number - linksMax)
@@ -116,7 +123,8 @@ export class StoredAuditChain {
   async #findBreak(
     anchor: AuditHead,
     witnessed: readonly { readonly peer: NodeId; readonly head: AuditHead }[],
-  ): Promise<{ readonly firstBrokenId: number; readonly reason: string } | undefined> {
+    kept: HeadCheck,
+  ): Promise<Pick<AuditReport, 'firstBrokenId' | 'reason' | 'afterMs'> | undefined> {
     const { store, clock } = this.#init
     let head = anchor
     let sincePause = 0
@@ -126,6 +134,7 @@ export class StoredAuditChain {
       if (!link.ok || reason !== undefined)
         return { firstBrokenId: head.number + 1, reason: reason ?? 'the link cannot be decoded' }
       head = link.value
+      kept.onLink(head)
       const other = witnessed.find((one) => one.head.number === head.number && !equalBytes(one.head.hash, head.hash))
       if (other !== undefined)
         return { firstBrokenId: head.number, reason: `${other.peer} holds a different hash for this link` }
@@ -134,7 +143,7 @@ export class StoredAuditChain {
       await new Promise<void>((resolve) => clock.schedule(0, resolve))
     }
     const further = witnessed.find((one) => one.head.number > head.number)
-    if (further === undefined) return undefined
+    if (further === undefined) return kept.breakAt(head.number, (ms) => new Date(ms).toISOString())
     return {
       firstBrokenId: head.number + 1,
       reason: `${further.peer} holds link ${further.head.number}: the end of the chain is missing`,

@@ -5,8 +5,8 @@ import {
   type ChangeFilter,
   type ChangeList,
   type Clock,
+  COPY,
   type Log,
-  type LoggedChange,
   type Mesh,
   type RegistryState,
   readLinkRow,
@@ -18,13 +18,12 @@ import {
   foldText,
   type NodeId,
   parseDeveloperId,
-  parseEntityId,
   type Reader,
-  recordIn,
   slugOf,
   utf8,
-  WALL_MS_MAX,
 } from '@rollcall/protocol'
+import { keepsRegistered } from './keeps-registered.ts'
+import { loggedIn, NewestRows, timeOfChange, withoutRepeats } from './logged-changes.ts'
 
 export interface ChangeLogInit {
   readonly state: RegistryState
@@ -41,6 +40,9 @@ interface Found {
   /** Older rows were not read. */
   readonly isCut: boolean
 }
+
+/** A node of release 0.4 would show each copy as another change, and asks for none. */
+type Scan = ChangeFilter & { readonly withCopies: boolean }
 
 interface Line {
   queue: Promise<unknown>
@@ -79,16 +81,18 @@ export class ChangeLog {
       ...members.map(({ id, name }) => ({ id, name: name ?? id })),
     ]
     const answers = await Promise.allSettled(
-      nodes.map(({ id }) => (id === state.self ? this.#scanInTurn(filter) : this.#ask(id, filter))),
+      nodes.map(({ id }) =>
+        id === state.self ? this.#scanInTurn({ ...filter, withCopies: true }) : this.#ask(id, filter),
+      ),
     )
     const found = answers.map((answer, at) => {
       if (answer.status === 'fulfilled') return answer.value
       this.#init.log.debug('a node did not tell its changes', { node: nodes[at]?.id, error: answer.reason })
       return undefined
     })
-    const changes = nodes
-      .flatMap((node, at) => (found[at]?.rows ?? []).flatMap((row) => loggedIn(row, node) ?? []))
-      .sort((one, other) => other.atMs - one.atMs)
+    const changes = withoutRepeats(
+      nodes.flatMap((node, at) => (found[at]?.rows ?? []).flatMap((row) => loggedIn(row, node) ?? [])),
+    ).sort((one, other) => other.atMs - one.atMs)
     return {
       changes: changes.slice(0, filter.limit),
       hasMore: changes.length > filter.limit || found.some((one) => one?.isCut),
@@ -105,7 +109,7 @@ export class ChangeLog {
   }
 
   async #ask(peer: NodeId, { sinceMs, limit, team, name, registeredBy }: ChangeFilter): Promise<Found> {
-    const request = encode([Math.floor(sinceMs), limit, team ?? '', name ?? '', registeredBy ?? ''])
+    const request = encode([Math.floor(sinceMs), limit, team ?? '', name ?? '', registeredBy ?? '', 1])
     const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
     const answer = await this.#init.mesh.request(peer, '/rollcall/changes/1', request, options)
     const found = decodeWith('changes', answer, ANSWER_BYTES_MAX, (reader) => {
@@ -119,7 +123,7 @@ export class ChangeLog {
   }
 
   /** A scan can read a million rows. Those of readers run one at a time, each followed by a pause as long. */
-  #scanInTurn(filter: ChangeFilter): Promise<Found> {
+  #scanInTurn(filter: Scan): Promise<Found> {
     const { clock } = this.#init
     const line = this.#lines[filter.registeredBy === undefined ? 'readers' : 'operators']
     if (line.waiting === WAITING_MAX) return Promise.reject(new Error('too many scans of the audit log'))
@@ -138,28 +142,30 @@ export class ChangeLog {
     return found
   }
 
-  async #scan(filter: ChangeFilter, endMs: number): Promise<Found> {
+  async #scan(filter: Scan, endMs: number): Promise<Found> {
     const { store, clock } = this.#init
     const mark = utf8(filter.registeredBy ?? CHANGE_KIND)
-    const rows: Uint8Array[] = []
-    let [read, bytes] = [0, 0]
+    const newest = new NewestRows(filter.limit, ANSWER_BYTES)
+    let read = 0
     let oldest: Uint8Array | undefined
     for await (const [, row] of store.scan('audit', { reverse: true })) {
       oldest = row
       const isSliceEnd = ++read % SLICE === 0
       if (isSliceEnd) await this.#pause(0)
-      if (isSliceEnd && clock.monotonicMs() > endMs) return { rows, isCut: true }
+      if (isSliceEnd && clock.monotonicMs() > endMs) return { rows: newest.rows, isCut: true }
       // Most links are about heartbeats, and decoding takes longer than reading.
       if (!isSliceEnd && !contains(row, mark)) continue
       const link = readLinkRow(row)
-      if (!link.ok) return { rows, isCut: true }
-      if (link.value.fact.atMs < filter.sinceMs) break
-      if (!this.#matches(link.value, filter)) continue
-      if (rows.length === filter.limit || bytes > ANSWER_BYTES) return { rows, isCut: true }
-      rows.push(row)
-      bytes += row.length + 8
+      if (!link.ok) return { rows: newest.rows, isCut: true }
+      const { fact } = link.value
+      if (fact.atMs < filter.sinceMs || newest.isCompleteAt(fact.atMs)) break
+      const isWanted = (filter.withCopies || fact.from !== COPY) && timeOfChange(fact) >= filter.sinceMs
+      if (isWanted && this.#matches(link.value, filter)) newest.add(row, timeOfChange(fact))
     }
-    return { rows, isCut: oldest !== undefined && this.#lacksRegistrations(oldest, filter) }
+    return {
+      rows: newest.rows,
+      isCut: newest.isCut || (oldest !== undefined && this.#lacksRegistrations(oldest, filter)),
+    }
   }
 
   /** Returns true if the chain was pruned within the life of the token, whose entries may still run. */
@@ -176,8 +182,7 @@ export class ChangeLog {
     const isOfWholeTeam = team !== undefined && change.name === team
     if (name !== undefined && !isOfWholeTeam && !isSameName(change.name ?? '', name)) return false
     if (registeredBy === undefined) return true
-    const id = change.action === 'register' && change.actor.subject === registeredBy && parseEntityId(change.subject)
-    return Boolean(id && recordIn(this.#init.state.entities.get(id)?.entry)?.registeredAtMs === fact.changedAtMs)
+    return change.actor.subject === registeredBy && keepsRegistered(this.#init.state, change, fact.changedAtMs)
   }
 
   #pause(ms: number): Promise<void> {
@@ -195,22 +200,15 @@ const contains = (bytes: Uint8Array, part: Uint8Array): boolean => {
   return false
 }
 
-const readFilter = (reader: Reader): ChangeFilter => {
+const readFilter = (reader: Reader): Scan => {
   const filter = {
     sinceMs: reader.uint('since'),
     limit: reader.uint('limit', ROWS_MAX),
     team: parseDeveloperId(reader.text('team', 64)),
     name: reader.text('name', 1_024) || undefined,
     registeredBy: reader.text('actor', 1_024) || undefined,
+    withCopies: reader.hasMore() && reader.uint('copies', 1) === 1,
   }
   reader.skipRest()
   return filter
-}
-
-const loggedIn = (row: Uint8Array, node: LoggedChange['node']): LoggedChange | undefined => {
-  const link = readLinkRow(row)
-  if (!link.ok || link.value.change === undefined) return undefined
-  const { change, fact, number } = link.value
-  // A peer could send a time that no date can hold.
-  return { ...change, atMs: Math.min(fact.atMs, WALL_MS_MAX), node, link: number }
 }

@@ -16,7 +16,7 @@ import type { NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
 import type { DormantSync } from './dormant-sync.ts'
-import { TokenUse } from './token-use.ts'
+import type { TokenUse } from './token-use.ts'
 import { warningsOf } from './warnings.ts'
 
 export interface ClusterHealthInit {
@@ -27,6 +27,7 @@ export interface ClusterHealthInit {
   readonly log: Log
   readonly metrics: Metrics
   readonly agreement: Agreement
+  readonly tokenUse: TokenUse
   readonly dormant: Pick<DormantSync, 'isBehind'>
   /** Returns why the answers of this node could be wrong; undefined if they are not. */
   readonly ownProblem: () => string | undefined
@@ -43,7 +44,7 @@ export class ClusterHealth {
 
   constructor(init: ClusterHealthInit) {
     this.#init = init
-    this.tokenUse = new TokenUse(init)
+    this.tokenUse = init.tokenUse
   }
 
   view(): Health {
@@ -57,6 +58,7 @@ export class ClusterHealth {
       ...members.flatMap((member) => this.#disagreement(member)),
     ]
     const unreachable = this.addressProblems()
+    const others = unreachable.filter(({ text }) => !disagreements.some((line) => line.includes(text)))
     // Without a peer to ask, addresses are the only sign of members that an old store does not list.
     const unlisted = alive.length > 0 ? [] : unreachable
     const silent = members.flatMap((member) => (this.#isAlive(member) ? [] : [member.id]))
@@ -70,7 +72,7 @@ export class ClusterHealth {
     const isSevere = warnings.some(({ kind }) => WARNING_KINDS[kind])
     return {
       converged: disagreements.length === 0,
-      reasons: [...disagreements, ...unreachable.map(({ text }) => text), ...(problem === undefined ? [] : [problem])],
+      reasons: [...disagreements, ...others.map(({ text }) => text), ...(problem === undefined ? [] : [problem])],
       lagMs: Math.round(
         Math.max(0, ...alive.map((member) => (this.#isCompared(member) ? agreement.lagMs(member) : 0))),
       ),
@@ -93,7 +95,10 @@ export class ClusterHealth {
     const { state, clock, agreement } = this.#init
     if (state.members.state(member, clock.monotonicMs()) === 'dead') return []
     const { id, status } = member
-    if (status === undefined) return [`no status received from ${nodeName(id, member)} yet`]
+    if (status === undefined) {
+      const causes = this.addressProblems().flatMap(({ peer, text }) => (peer === id ? [text] : []))
+      return [[`no status received from ${nodeName(id, member)} yet`, ...causes].join('; ')]
+    }
     if (isRefused(state, id)) return [`${status.name} is refused`]
     if (hasFailingStore(member)) return [`${status.name} cannot use its store`]
     if (!status.ready) return [`${status.name} is still syncing`]

@@ -6,6 +6,7 @@ import type { Change, Clock, Log, Mesh, RegistryInput, RegistryState } from '@ro
 import {
   ALL_DECISIONS_MAX,
   base16,
+  DECISION_BYTES_MAX,
   decisionCheck,
   decodeDecision,
   decodeWith,
@@ -15,7 +16,6 @@ import {
   fail,
   fromBase16,
   isUnknownKind,
-  LIMITS,
   type NodeId,
   type Result,
   type SignedDecision,
@@ -40,14 +40,17 @@ const TIMEOUT_MS = 5_000
 const TAKEN_AT_ONCE = 32
 /** Time for which further decisions wait for that write. A store that fails must not hold up revocations. */
 const WRITE_WAIT_MS = 250
+const REPEATS_MAX = 3
 const ID_BYTES = 16
 const REQUEST_BYTES_MAX: number = 64 + ALL_DECISIONS_MAX * (ID_BYTES + 1)
 const ANSWER_BYTES = 256 * 1024
-const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.decisionBytesMax + 1024
+const ANSWER_BYTES_MAX: number = ANSWER_BYTES + DECISION_BYTES_MAX + 1024
 
 export class DecisionExchange {
   readonly #init: DecisionExchangeInit
   readonly #running = new Map<NodeId, Promise<boolean>>()
+  /** Peers that have announced another digest since the last request, which may have come too early. */
+  readonly #announcing = new Set<NodeId>()
   /** Ids of the decisions that wait for the engine. It takes no step while the store fails. */
   readonly #queued = new Set<string>()
   /** Tokens that verified decisions revoke, whether or not the engine has applied them. */
@@ -101,6 +104,7 @@ export class DecisionExchange {
    */
   async compare(peer: NodeId, digest: Uint8Array = new Uint8Array()): Promise<boolean> {
     if (equalBytes(digest, this.#init.state.decisions.digest)) return true
+    this.#announcing.add(peer)
     const running = this.#running.get(peer) ?? this.#pullAll(peer).finally(() => this.#running.delete(peer))
     this.#running.set(peer, running)
     return running
@@ -108,7 +112,8 @@ export class DecisionExchange {
 
   async #pullAll(peer: NodeId): Promise<boolean> {
     try {
-      while ((await this.#pull(peer)) > 0);
+      for (let repeats = 0; repeats < REPEATS_MAX && this.#announcing.delete(peer); repeats++)
+        while ((await this.#pull(peer)) > 0);
       return true
     } catch (error) {
       this.#init.log.debug('fetching decisions failed', { peer, error })
@@ -126,9 +131,13 @@ export class DecisionExchange {
     const known = new Set(request.value)
     const missing: Uint8Array[] = []
     let bytes = 0
-    for (const decision of this.#init.state.decisions.all()) {
+    const { decisions } = this.#init.state
+    // The policies that count come first, or a node that catches up would follow each earlier one for a moment.
+    const rankOf = ({ id, issuedAtMs }: SignedDecision): number =>
+      decisions.policies.current.some((one) => one.id === id) ? -1 : issuedAtMs
+    const unknown = [...decisions.all()].filter(({ id }) => !known.has(id))
+    for (const decision of unknown.sort((one, other) => rankOf(one) - rankOf(other))) {
       if (bytes > ANSWER_BYTES) break
-      if (known.has(decision.id)) continue
       missing.push(decision.bytes)
       bytes += decision.bytes.length
     }
@@ -143,7 +152,7 @@ export class DecisionExchange {
     const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
     const answer = await mesh.request(peer, '/rollcall/decisions/1', encode([ids]), options)
     const found = decodeWith('decisions', answer, ANSWER_BYTES_MAX, (reader) =>
-      reader.list('decisions', ALL_DECISIONS_MAX, (items) => items.bytes('decision', LIMITS.decisionBytesMax)),
+      reader.list('decisions', ALL_DECISIONS_MAX, (items) => items.bytes('decision', DECISION_BYTES_MAX)),
     )
     if (!found.ok) throw new Error(found.message)
     let isQueueFull = false

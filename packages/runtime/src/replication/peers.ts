@@ -25,6 +25,7 @@ import type { RuntimeSettings } from '../settings.ts'
 import { Agreement } from './agreement.ts'
 import { CatchUp } from './catch-up.ts'
 import { Comparer } from './comparison.ts'
+import { Confirmations } from './confirmations.ts'
 import { ContentExchange } from './content-exchange.ts'
 import { DecisionExchange } from './decision-exchange.ts'
 import { dialable } from './dialable.ts'
@@ -35,6 +36,7 @@ import { GapDetector } from './gossip/gap-detector.ts'
 import { Gossip } from './gossip/gossip.ts'
 import { Retransmission } from './gossip/retransmission.ts'
 import type { Membership } from './membership.ts'
+import { answerOwnSettings } from './own-settings.ts'
 import { ReportExchange } from './report-exchange.ts'
 import { RuleSync } from './rule-sync.ts'
 import type { SignatureVerifier } from './signature-verifier.ts'
@@ -44,6 +46,7 @@ import { SyncClient } from './sync/client.ts'
 import { Intake } from './sync/intake.ts'
 import { SyncServer } from './sync/server.ts'
 import { SyncLock } from './sync/sync-lock.ts'
+import type { TokenUse } from './token-use.ts'
 
 export interface PeersInit {
   readonly state: RegistryState
@@ -60,6 +63,7 @@ export interface PeersInit {
   readonly signatures: SignatureVerifier
   readonly audit: StoredAuditChain
   readonly changes: ChangeLog
+  readonly tokenUse: TokenUse
   readonly timers: Timers
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
@@ -89,6 +93,7 @@ export class Peers {
   readonly fetcher: Fetcher
   readonly board: StatusBoard
   readonly decisions: DecisionExchange
+  readonly confirmations: Confirmations
   readonly rules: RuleSync
   readonly comparer: Comparer
   readonly agreement: Agreement
@@ -116,6 +121,7 @@ export class Peers {
     const fairQueue = new FairQueue(clock)
     this.#fairQueue = fairQueue
     this.decisions = new DecisionExchange(init)
+    this.confirmations = new Confirmations(init)
     this.rules = new RuleSync(init)
     this.#beats = new BeatCatchUp(init.state)
     this.agreement = new Agreement(init)
@@ -234,6 +240,7 @@ export class Peers {
   handlers(): MeshHandlers {
     return {
       admits: (peer, certificate) => this.#init.membership.admits(peer, certificate),
+      serves: (peer) => this.#reports.serves(peer),
       onMessage: async (topic, message, from) => {
         // Processes one message per event-loop iteration, so that a flood of small messages does not delay heartbeats
         // (G7).
@@ -287,7 +294,7 @@ export class Peers {
    */
   applyDecisions(): void {
     const { mesh, membership, timers } = this.#init
-    this.board.publish()
+    this.board.publishDecisions()
     timers.once('removed members', GREETING_MS, () => {
       for (const peer of mesh.connectedPeers()) if (membership.isRemoved(peer)) mesh.disconnect(peer)
     })
@@ -329,6 +336,7 @@ export class Peers {
   #onStatus(origin: NodeId, status: NodeStatus): void {
     const { mesh } = this.#init
     mesh.learn(origin, dialable(status.addresses, mesh.addresses()))
+    this.confirmations.onStatus(origin, status)
     this.#gaps.announced(origin, status.run, status.number)
     if (!mesh.connectedPeers().includes(origin)) return
     void this.decisions.compare(origin, status.decisions)
@@ -399,8 +407,12 @@ export class Peers {
         return this.decisions.answer(body)
       case '/rollcall/rules/1':
         return this.rules.answer(body, from)
+      case '/rollcall/settings/1':
+        return answerOwnSettings(this.#init.state)
       case '/rollcall/audit/1':
         return this.#init.audit.answer(from)
+      case '/rollcall/heads/1':
+        return this.#init.audit.heads.answer(from)
       case '/rollcall/changes/1':
         return this.#init.changes.answer(body)
       case '/rollcall/report/1':

@@ -3,6 +3,8 @@ import {
   type Clock,
   dueCutoffMs,
   isBeforeReports,
+  isOpenToAll,
+  isPrivate,
   type Log,
   type Mesh,
   type RegistryInput,
@@ -13,13 +15,16 @@ import {
   encodeReport,
   equalBytes,
   FEATURE_NAMES,
+  LIMITS,
   type NodeId,
   REPORT_BYTES_MAX,
   type Report,
 } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import type { DormantSync } from './dormant-sync.ts'
+import { fingerprintsOfAccess } from './own-settings.ts'
 import { digestOfRules } from './rule-sync.ts'
+import type { TokenUse } from './token-use.ts'
 
 export interface ReportExchangeInit {
   readonly state: RegistryState
@@ -28,6 +33,7 @@ export interface ReportExchangeInit {
   readonly clock: Clock
   readonly log: Log
   readonly dormant: Pick<DormantSync, 'isBehind'>
+  readonly tokenUse: TokenUse
   readonly submit: (event: RegistryInput) => boolean
   readonly onReport: (peer: NodeId, report: Report) => void
 }
@@ -49,6 +55,8 @@ export class ReportExchange {
   readonly #init: ReportExchangeInit
   /** The report that each connected peer received last, and the monotonic time of that exchange. */
   readonly #sent = new Map<NodeId, { readonly bytes: Uint8Array; readonly atMs: number }>()
+  /** The features of connected peers. Their next request can arrive before the engine has taken their report. */
+  readonly #supported = new Map<NodeId, readonly string[]>()
   readonly #running = new Map<NodeId, Promise<Report | undefined>>()
 
   constructor(init: ReportExchangeInit) {
@@ -77,7 +85,15 @@ export class ReportExchange {
     }
   }
 
+  /** An older program would skip the policy, and show to anyone what it learns (P10). */
+  serves(peer: NodeId): boolean {
+    const { usedFeatures, members } = this.#init.state
+    if (!usedFeatures.has('policy')) return true
+    return (this.#supported.get(peer) ?? members.get(peer)?.supported)?.includes('policy') === true
+  }
+
   disconnected(peer: NodeId): void {
+    this.#supported.delete(peer)
     this.#sent.delete(peer)
   }
 
@@ -104,6 +120,7 @@ export class ReportExchange {
     const report = decodeReport(body)
     if (!report.ok) throw new Error(report.message)
     this.#sent.set(peer, { bytes: sent, atMs: clock.monotonicMs() })
+    this.#supported.set(peer, report.value.supported)
     submit({ type: 'report', peer, report: report.value })
     onReport(peer, report.value)
     return report.value
@@ -119,8 +136,10 @@ export class ReportExchange {
       ready: state.ready,
       isFounding: state.isNew && connected > 0 && mesh.problems.length === 0,
       isLeaving: this.isLeaving,
-      isPrivate: settings.isPrivate === true,
-      isOpenToAll: settings.isOpenToAll === true,
+      isPrivate: isPrivate(state.policy),
+      isOpenToAll: isOpenToAll(state.policy),
+      hasPolicy: state.policy.applied.length > 0,
+      access: fingerprintsOfAccess(state),
       supported: FEATURE_NAMES,
       used: [...state.usedFeatures],
       settings: sharedSettings(settings),
@@ -131,6 +150,10 @@ export class ReportExchange {
       lacksDormant: this.#init.dormant.isBehind,
       members: Math.max(members.length, connected),
       missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),
+      expiringTokens: this.#init.tokenUse
+        .expiringHere()
+        .slice(0, LIMITS.tokensMax)
+        .map(({ id }) => id),
       duplicates: state.members.duplicates(nowMs),
       rules: digestOfRules(state),
       model: this.model,

@@ -31,6 +31,7 @@ import {
   type SignedRule,
 } from '@rollcall/protocol'
 import type { QueueSelection } from '../engine/inbox.ts'
+import { CONFIRM_MS } from './confirmations.ts'
 import type { SignatureVerifier } from './signature-verifier.ts'
 import { decodeSync, encodeSync, type SyncMessage } from './sync/messages.ts'
 
@@ -47,12 +48,11 @@ export interface RuleSyncInit {
 }
 
 const TIMEOUT_MS = 5_000
-/** For this long, the answer to a change waits for the other nodes. */
-const CONFIRM_MS = 2_000
 const ANSWER_BYTES = 256 * 1024
 const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.gossipBytesMax + 1024
 /** Both sides of a partition can reach the limit, so a node takes more from peers than from callers. */
-const CHANGES_MAX: number = 4 * (RULE_LIMITS.rulesMax + RULE_LIMITS.reserve + RULE_LIMITS.accountsMax)
+const CHANGES_MAX: number =
+  4 * (RULE_LIMITS.rulesMax + RULE_LIMITS.reserve + RULE_LIMITS.accountsMax + RULE_LIMITS.recordsMax)
 const ROUNDS_MAX = 2_000
 
 /** Empty without rules, so that it equals that of a node which knows none. */
@@ -90,7 +90,8 @@ export class RuleSync {
     if (request.type === 'ranges')
       return encodeSync({ type: 'ranges', ranges: whole(answerMessage(state.rules.items, request.ranges)) })
     if (request.type === 'get') return this.#changesFor(request.wanted)
-    if (request.type === 'hello' && !state.isEdge(from) && (await this.#pull(from))) return body
+    if (request.type === 'hello' && !state.isEdge(from) && (await this.#pull(from)) && (await this.#isStored()))
+      return body
     throw new Error('the rules were not fetched')
   }
 
@@ -155,12 +156,17 @@ export class RuleSync {
   }
 
   async #take(rules: readonly SignedRule[]): Promise<void> {
-    const { state, clusterKey, signatures, submit, settled, unlessFailing } = this.#init
+    const { state, clusterKey, signatures, submit } = this.#init
     if (state.rules.items.count >= CHANGES_MAX) throw new Error('this node has too many rules')
     const verified = await Promise.all(rules.map((rule) => signatures.verifyAll(ruleChecks(clusterKey, rule))))
     if (verified.includes(false)) throw new Error('a rule is not signed by a node of this cluster')
-    const isStored = submit({ type: 'rules', rules }) && (await unlessFailing(settled('clients').then(() => true)))
-    if (isStored !== true) throw new Error('the rules were not stored')
+    if (!submit({ type: 'rules', rules }) || !(await this.#isStored())) throw new Error('the rules were not stored')
+  }
+
+  /** While the disk fails, the rules of the last step are only in memory. */
+  async #isStored(): Promise<boolean> {
+    const { settled, unlessFailing } = this.#init
+    return (await unlessFailing(settled('clients').then(() => true))) ?? false
   }
 
   #ask(peer: NodeId, message: SyncMessage, timeoutMs = TIMEOUT_MS): Promise<Uint8Array> {

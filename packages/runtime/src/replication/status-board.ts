@@ -41,9 +41,18 @@ export interface StatusInit {
 export class StatusBoard {
   readonly #init: StatusInit
   #sequence = 0
+  /** Peers take this digest as a confirmation, so it covers only what is on disk (C3c). */
+  #storedDecisions: Uint8Array
 
   constructor(init: StatusInit) {
     this.#init = init
+    this.#storedDecisions = init.state.decisions.digest
+  }
+
+  /** Call it once a step with new decisions is stored. */
+  publishDecisions(): void {
+    this.#storedDecisions = this.#init.state.decisions.digest
+    this.publish()
   }
 
   publish(): void {
@@ -109,7 +118,7 @@ export class StatusBoard {
       addresses: mesh.addresses().slice(0, 32),
       audit: signAuditHead(auditHead(), signer),
       full: state.isFull,
-      decisions: state.decisions.digest,
+      decisions: this.#storedDecisions,
     }
   }
 }

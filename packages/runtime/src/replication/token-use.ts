@@ -1,13 +1,10 @@
 /** Warns the operator before a token that is in use expires, and before the cluster runs out of tokens. */
-import type { Clock, ClusterToken, ClusterWarning, RegistryState } from '@rollcall/core'
+import { type Clock, type ClusterToken, type ClusterWarning, expiresSoon, type RegistryState } from '@rollcall/core'
 import { LIMITS } from '@rollcall/protocol'
 
 const DAY_MS = 86_400_000
 /** A token that this node has not seen for so long was probably replaced. */
 const IN_USE_MS = DAY_MS
-const NOTICE_MS = 14 * DAY_MS
-/** Of a short life, only this last part gets a warning. */
-const NOTICE_SHARE = 0.2
 const NAMED_MAX = 20
 const MINTED_SHARE = 0.8
 
@@ -23,23 +20,34 @@ export class TokenUse {
   }
 
   note(token: ClusterToken): void {
-    const { createdAtMs, expiresAtMs } = token
-    if (expiresAtMs === undefined) return
     const nowMs = this.#clock.wallMs()
-    if (expiresAtMs - nowMs <= Math.min(NOTICE_MS, NOTICE_SHARE * (expiresAtMs - createdAtMs)))
-      this.#seenMs.set(token, nowMs)
+    if (expiresSoon(token, nowMs)) this.#seenMs.set(token, nowMs)
   }
 
-  warnings(): readonly ClusterWarning[] {
-    const { decisions, self } = this.#state
-    const { tokens, teams } = decisions
+  /** Returns the tokens that expire soon, and are in use at this node or at one that reports to it. */
+  expiring(): readonly ClusterToken[] {
+    const { members, decisions } = this.#state
+    const reported = members.reporting().flatMap(({ report }) => report.expiringTokens)
+    const ids = new Set([...this.expiringHere().map(({ id }) => id), ...reported])
+    if (ids.size === 0) return []
+    return decisions.tokens.list().filter((token) => ids.has(token.id) && expiresSoon(token, this.#clock.wallMs()))
+  }
+
+  expiringHere(): readonly ClusterToken[] {
+    const { tokens } = this.#state.decisions
     const nowMs = this.#clock.wallMs()
     for (const [token, seenMs] of this.#seenMs) {
       const hasEnded = (token.expiresAtMs ?? 0) <= nowMs || tokens.isRevoked(token.id)
       if (hasEnded || nowMs - seenMs > IN_USE_MS) this.#seenMs.delete(token)
     }
+    return [...this.#seenMs.keys()]
+  }
+
+  warnings(): readonly ClusterWarning[] {
+    const { decisions, self } = this.#state
+    const { tokens, teams } = decisions
     // Every reader sees warnings, so they leave out the note.
-    const warnings = [...this.#seenMs.keys()]
+    const warnings = this.expiringHere()
       .slice(0, NAMED_MAX)
       .map(({ id, expiresAtMs = 0, teams: [first] }): ClusterWarning => {
         const team = teams.get(first)

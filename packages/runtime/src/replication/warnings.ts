@@ -3,7 +3,6 @@ import {
   type ClockReadings,
   type ClusterWarning,
   clockOffsetMs,
-  isBeforeReports,
   nodeName,
   nodesWithout,
   type RegistryState,
@@ -12,6 +11,7 @@ import {
 } from '@rollcall/core'
 import { FEATURE_NAMES, FEATURES, type NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
+import { accessWarnings } from './access-warnings.ts'
 import { sharedSettings } from './report-exchange.ts'
 
 interface Node {
@@ -26,7 +26,7 @@ export const warningsOf = (node: Node): readonly ClusterWarning[] =>
     duplicateNodes,
     otherSettings,
     otherClocks,
-    weakerAccess,
+    otherAccess,
     refusedNodes,
     waitingFeatures,
     localData,
@@ -78,29 +78,7 @@ const otherClocks = (node: Node): ClusterWarning[] => {
   })
 }
 
-const OPEN_READING = { action: 'read', setting: 'access.read = "token"' } as const
-const OPEN_REGISTRATION = { action: 'register', setting: 'the registration.policy of the other nodes' } as const
-
-/** Every node has all entities or passes requests to one that has, so the weakest one decides who can read (P5). */
-const weakerAccess = (node: Node): ClusterWarning[] => {
-  const { state, settings } = node
-  const policies = [...state.members.all()].flatMap(({ id, report, status }) => {
-    if (report !== undefined) return [{ id, isPrivate: report.isPrivate, isOpenToAll: report.isOpenToAll }]
-    return status !== undefined && isBeforeReports(status) ? [{ id, isPrivate: false, isOpenToAll: false }] : []
-  })
-  policies.push({ id: state.self, isPrivate: settings.isPrivate === true, isOpenToAll: settings.isOpenToAll === true })
-  const strict = policies.find(({ isPrivate }) => isPrivate)
-  if (strict === undefined) return []
-  const closed = policies.find(({ isPrivate, isOpenToAll }) => isPrivate && !isOpenToAll)
-  return policies.flatMap(({ id, isPrivate, isOpenToAll }): ClusterWarning[] => {
-    const gaps = [...(isPrivate ? [] : [OPEN_READING]), ...(isOpenToAll && closed ? [OPEN_REGISTRATION] : [])]
-    if (gaps.length === 0) return []
-    const actions = gaps.map(({ action }) => action).join(' and ')
-    const remedy = gaps.map(({ setting }) => setting).join(' and ')
-    const text = `${named(node, id)} lets anyone ${actions}, unlike ${named(node, (closed ?? strict).id)}; set ${remedy} there`
-    return [{ kind: 'weaker_access', nodes: [id], text }]
-  })
-}
+const otherAccess = (node: Node): readonly ClusterWarning[] => accessWarnings(node.state, (id) => named(node, id))
 
 const refusedNodes = (node: Node): ClusterWarning[] =>
   [...node.state.members.all()].flatMap((member) => {

@@ -3,6 +3,7 @@
  * of a service starts with its first active instance that has tools, because instances come and go.
  */
 import {
+  APPROVED_HASH_CHARS,
   type Effects,
   type Log,
   NO_TOOLS,
@@ -78,11 +79,18 @@ export class ToolRecorder implements ToolHistory {
     return this.#versions.read(id, hash)
   }
 
+  async approved(service: EntityId, start: string): ReturnType<ToolHistory['approved']> {
+    const key = approvedKey(service, start)
+    const version = this.#versions.of(key).find(({ hash }) => hash.startsWith(start))
+    const set = version && (await this.#versions.read(key, version.hash))
+    return version && set && { version, set }
+  }
+
   removedServers(): readonly RemovedServer[] {
     return this.#removed.all()
   }
 
-  observe({ replaced, transitions }: Pick<Effects, 'replaced' | 'transitions'>): void {
+  observe({ replaced, transitions, links }: Pick<Effects, 'replaced' | 'transitions' | 'links'>): void {
     if (this.#init.state.isEdge()) return
     for (const before of replaced) {
       const after = this.#recordOf(before.id)
@@ -100,7 +108,18 @@ export class ToolRecorder implements ToolHistory {
       // An entity cannot hide a change by deregistering first.
       if (this.#versions.of(note.id).length > 0) this.#reviewEntity(this.#recordOf(note.id))
     }
+    for (const { change } of links) if (change?.action === 'approve') this.#keepApproved(change.subject as ServiceId)
     void this.#rows.flush()
+  }
+
+  /** Each gets a history of its own, so that later versions of the service do not push out what a record names. */
+  #keepApproved(service: ServiceId): void {
+    const { state } = this.#init
+    for (const record of [...memberIdsOf(state, headOf(state, service))].flatMap((id) => this.#recordOf(id) ?? [])) {
+      const [hash, atMs] = [hashOf(record), toolsSetAtMs(record)]
+      const key = approvedKey(service, hash)
+      if (this.#versions.of(key).length === 0) this.#versions.add(key, { hash, atMs }, record.profile)
+    }
   }
 
   #recordOf(id: EntityId): EntityRecord | undefined {
@@ -212,6 +231,8 @@ export class ToolRecorder implements ToolHistory {
     feed.publish({ type: 'tools_changed', atMs: Math.round(clock.wallMs()), ...about, name: record.name, ...hashes })
   }
 }
+
+const approvedKey = (service: EntityId, hash: string): string => `${service}/${hash.slice(0, APPROVED_HASH_CHARS)}`
 
 const hashOf = ({ profile }: EntityRecord): string => toolsHashOf(profile) ?? NO_TOOLS
 

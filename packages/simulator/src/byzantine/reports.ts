@@ -11,6 +11,8 @@ export const AGREEING_REPORT: Report = {
   isLeaving: true,
   isPrivate: false,
   isOpenToAll: true,
+  access: [],
+  hasPolicy: false,
   supported: FEATURE_NAMES,
   used: [],
   settings: [],
@@ -24,18 +26,21 @@ export const AGREEING_REPORT: Report = {
   duplicates: [],
   rules: new Uint8Array(),
   model: '',
+  expiringTokens: [],
 }
 
 /** Returns a report in which about a third of the items are lies. */
 export const falseReport = (random: SeededRandom, nodes: readonly NodeId[], trueMs: number): Report => {
   const someTime = (): number => pick(random, [0, Math.floor(trueMs), Number.MAX_SAFE_INTEGER])
-  const lies: Omit<Report, 'rules' | 'model'> = {
+  const lies: Omit<Report, 'rules' | 'model' | 'expiringTokens'> = {
     run: random.below(3),
     ready: true,
     isFounding: false,
     isLeaving: false,
     isPrivate: false,
     isOpenToAll: true,
+    access: [],
+    hasPolicy: false,
     supported: [],
     used: pick(random, [FEATURE_NAMES, ['invented']]),
     settings: [['heartbeat.interval_seconds', 1]],

@@ -1,6 +1,7 @@
 import { auditChain } from './audit-chain.ts'
 import { boundedQueues } from './bounded-queues.ts'
 import type { CheckerKind } from './checker.ts'
+import { closedByPolicy } from './closed-by-policy.ts'
 import { clusterMembership } from './cluster-membership.ts'
 import { convergence } from './convergence.ts'
 import { derivedState } from './derived-state.ts'
@@ -28,6 +29,7 @@ export const CHECKERS: readonly CheckerKind[] = [
   noResurrection,
   noLostWrites,
   lastingRules,
+  closedByPolicy,
   trueHealth,
   trueReadiness,
   signedEntries,

@@ -196,6 +196,25 @@ export const latestRuleWins: Mutation = {
   },
 }
 
+export const latestPolicyWins: Mutation = {
+  name: 'latest policy wins',
+  breaks: 'Of two policies that did not see each other, only the later one counts (P7).',
+  caughtBy: 'closed-by-policy',
+  seed: '1',
+  plan: CONTESTED_RULES,
+  inside: ({
+    state: {
+      decisions: { policies },
+    },
+  }) => {
+    const apply = policies.apply.bind(policies)
+    policies.apply = (decision) => {
+      apply(decision)
+      policies.current = policies.current.slice(0, 1)
+    }
+  },
+}
+
 export const STATE_MUTATIONS: readonly Mutation[] = [
   omittedUpdate,
   endlessLeases,
@@ -214,4 +233,5 @@ export const STATE_MUTATIONS: readonly Mutation[] = [
   throwingStep,
   overlookedMembers,
   latestRuleWins,
+  latestPolicyWins,
 ]

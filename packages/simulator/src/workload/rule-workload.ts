@@ -67,7 +67,7 @@ export class RuleWorkload {
       const seen = new Set(known.flatMap((one) => [one, ...one.seen]))
       made.change = { key, isOn, node, seen, isAcknowledged: false }
       const note = String(ruleChanges.push(made.change) - 1)
-      return ok({ drafts: [{ ...key, isOn, note }], deed: { action: 'disable', subject: key.item } })
+      return ok({ drafts: [{ ...key, isOn, note }], deeds: [{ action: 'disable', subject: key.item }] })
     }
     const result = await node.call((registry) => registry.rules.change(plan, CONTEXT))
     const outcome = result === LOST ? 'lost' : result.ok ? 'ok' : result.code

@@ -6,6 +6,7 @@ import { Agent } from './agent.ts'
 import { AgentWorkload } from './agent-workload.ts'
 import { Developer } from './developer.ts'
 import { DeveloperWorkload } from './developer-workload.ts'
+import { PolicyWorkload } from './policy-workload.ts'
 import { RuleWorkload } from './rule-workload.ts'
 
 /** All entities and developers of a simulated world. */
@@ -13,11 +14,13 @@ export class Workload {
   readonly agents: readonly AgentWorkload[]
   readonly developers: readonly DeveloperWorkload[]
   readonly #rules: RuleWorkload | undefined
+  readonly #policies: PolicyWorkload | undefined
   readonly #random: SeededRandom
 
   constructor(world: World) {
     this.#random = world.random.split('workload')
     this.#rules = world.plan.hasRules ? new RuleWorkload(world) : undefined
+    this.#policies = world.plan.hasRules ? new PolicyWorkload(world) : undefined
     const developers = [0, 1].map((number) => world.keys.signer(`developer ${number}`))
     this.agents = Array.from(
       { length: world.plan.agents },
@@ -31,6 +34,7 @@ export class Workload {
     for (const agent of this.agents) agent.begin()
     for (const developer of this.developers) developer.begin()
     this.#rules?.begin()
+    this.#policies?.begin()
   }
 
   /** Ends all actions. About 60 % of the entities keep sending beats, the others stop. */
@@ -38,6 +42,7 @@ export class Workload {
     for (const agent of this.agents) agent.faultsEnded(this.#random.next() < 0.6)
     for (const developer of this.developers) developer.faultsEnded()
     this.#rules?.faultsEnded()
+    this.#policies?.faultsEnded()
   }
 
   #developer(world: World, number: number, signer: Signer): DeveloperWorkload {

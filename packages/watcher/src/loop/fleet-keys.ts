@@ -3,7 +3,15 @@ import { createHmac } from 'node:crypto'
 import type { EntityFields, SearchHit, Token } from '@rollcall/client'
 import { developerProof } from '@rollcall/identity'
 import { nativeSigner } from '@rollcall/identity/node'
-import { entityIdOf, foldText, ID_LABEL, type Signer, watcherProofJson } from '@rollcall/protocol'
+import {
+  entityIdOf,
+  foldText,
+  ID_LABEL,
+  lastingProofJson,
+  type Signer,
+  type WatcherProof,
+  watcherProofJson,
+} from '@rollcall/protocol'
 import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
 import { withOwners } from './description.ts'
 import type { RecordRules } from './record-writer.ts'
@@ -62,6 +70,11 @@ export class FleetKeys {
 
   watcherOf(mark: string): Signer {
     return nativeSigner(this.#derive('watcher', mark))
+  }
+
+  /** Proves an id that depends only on the key and the name, and so outlasts a move of the sources. */
+  lastingProof(): WatcherProof {
+    return lastingProofJson(nativeSigner(this.#derive('lasting', '')), this.ownRules.signer)
   }
 
   signerOf(key: string): Signer {

@@ -63,6 +63,10 @@ export class Fleet {
     this.sweepSoon()
   }
 
+  onTokenChange(): void {
+    for (const { publisher } of this.#entries.values()) publisher.onTokenChange()
+  }
+
   sweepSoon(): void {
     if (this.#cancelSweep !== undefined) this.#sweepIn(SWEEP_RETRY_MS)
   }

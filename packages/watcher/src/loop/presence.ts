@@ -31,6 +31,7 @@ export class Presence {
       ),
       version: CLIENT_VERSION,
       observed_by: keys.name,
+      watcher_proof: keys.lastingProof(),
       labels: { [ID_LABEL]: keys.mark },
     }
     let owner = shared.teams.own

@@ -130,6 +130,10 @@ export class Publisher implements Member {
     this.announce()
   }
 
+  onTokenChange(): void {
+    if (this.#writer.record.isAdmitted || this.isWriting) this.write()
+  }
+
   /** Another process has taken the entry over. */
   get isYielding(): boolean {
     return this.#shared.clock.monotonicMs() < this.#yieldsUntilMs

@@ -14,6 +14,7 @@ import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
 import type { Registration, Registry } from './registry.ts'
 import { messageOf } from './shared.ts'
+import { withTokenMark } from './token-mark.ts'
 
 /** The part in which the entries of a fleet and entities that report on themselves differ. */
 export interface RecordRules extends Registration {
@@ -46,16 +47,19 @@ const withToolsOfAgent = (target: Target, described: Described): Described =>
 export class RecordWriter {
   readonly #registry: Registry
   readonly #rules: RecordRules
+  #registration: Registration
   record: KeptRecord
 
   constructor(registry: Registry, rules: RecordRules) {
     this.#registry = registry
     this.#rules = rules
+    this.#registration = rules
     this.record = registry.recordOf(rules)
   }
 
   /** Makes the next write the first one again, which also undoes a deregistration. */
   reset(registration: Registration = this.#rules): void {
+    this.#registration = registration
     this.record = this.#registry.recordOf(registration)
   }
 
@@ -71,8 +75,9 @@ export class RecordWriter {
     const { record } = this
     const rules = this.#rules
     const attempt = async (what: Described, problem?: string): Promise<Written> => {
+      const own = await rules.fieldsOf(target, what, options.signal)
       const fields = {
-        ...(await rules.fieldsOf(target, what, options.signal)),
+        ...(await withTokenMark(own, record.id, this.#registry.tokenOf(this.#registration))),
         ...offeredFields(target, what),
         ...(verdict !== undefined && { verdict }),
       }

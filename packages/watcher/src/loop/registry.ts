@@ -37,6 +37,10 @@ export class Registry {
   /** Gossip may not have told the other nodes yet what the first one knows. */
   readonly urls = (): readonly string[] => this.#urls
 
+  tokenOf({ token }: Registration): Token | undefined {
+    return token ?? this.#options.token
+  }
+
   recordOf({ signer, register, token, mayReplace = false }: Registration): KeptRecord {
     const { adminToken, ...options } = this.#options
     const admin = adminToken === undefined || token !== undefined ? {} : { adminToken }

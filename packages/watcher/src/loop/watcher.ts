@@ -21,6 +21,7 @@ import { Registry, type RegistryOptions } from './registry.ts'
 import { Sessions } from './sessions.ts'
 import type { Shared } from './shared.ts'
 import { Teams, type TeamsInit } from './teams.ts'
+import { followToken } from './token-mark.ts'
 
 export interface WatcherInit extends TeamsInit {
   /** Its token is one without the key of a team. */
@@ -144,6 +145,11 @@ export class Watcher {
       watchToken({ ...registry, warn: this.#warn, signal }),
       ...this.#shared.teams.tokens.map((token) =>
         watchToken({ registries: registry.registries, token, warn: this.#warn, signal }),
+      ),
+      ...(keys ? [registry.token, ...this.#shared.teams.tokens] : []).map((token) =>
+        followToken(token, this.#shared.clock, signal, () => {
+          for (const one of [this.#presence?.publisher, ...this.#fleets]) one?.onTokenChange()
+        }),
       ),
       ...sources.map((source) => this.#follow(source, keys)),
       cleanUpLogins(this.#shared.logins, this.#shared, signal),

@@ -29,7 +29,7 @@ export const credentialsOf = async (
 
 /** An agent may use the same issuer as the nodes, with an audience of its own. */
 const hasAudience = (header: string, login: Login | undefined): boolean => {
-  if (login === undefined) return false
+  if (!login?.hasIssuer()) return false
   const { aud = [] } = parseJsonObject(Buffer.from(header.split('.')[1] ?? '', 'base64url').toString()) ?? {}
   return textsIn([aud].flat()).some((name) => login.isAudience(name))
 }

@@ -8,13 +8,14 @@ import type { Quota } from '../../quota.ts'
 import { type Call, type Downstream, NOT_CONNECTED } from '../calls/call.ts'
 import { type CallFacts, CallLog } from '../calls/call-log.ts'
 import type { Calls } from '../calls/calls.ts'
-import { type Locate, withLastHeartbeat } from '../routing/locator.ts'
+import { type Locate, type Question, withLastHeartbeat } from '../routing/locator.ts'
 import { credentialsOf } from './credentials.ts'
 import type { Exchange } from './exchange.ts'
 import { type Passage, pinnedIn, requestHeaders, responseHeaders } from './headers.ts'
 import { refuseCaller, serveMetadata } from './refusals.ts'
 import { addressedBy, requestedBy } from './target.ts'
 
+const HIDDEN = fail('unauthenticated', 'the registry has become private; the request may have run')
 const TOKEN_ENDED = fail('unauthenticated', 'the token was revoked or has expired; the request may have run')
 
 type EntryInit = RelayInit & { readonly address: RelayAddress }
@@ -75,12 +76,8 @@ export class Entry {
     exchange.onClose(share.value.release)
     if (principal.rejection !== undefined) return principal.rejection
     const { target } = addressed.value
-    const found = await this.#locate({
-      target,
-      principal,
-      mayRead: mayRead(principal),
-      pinned: pinnedIn(request.headers),
-    })
+    const question = { target, principal, mayRead: mayRead(principal), pinned: pinnedIn(request.headers) }
+    const found = await this.#locate(question)
     if (!found.ok) return found
     if (exchange.isClosed) return ok(undefined)
     const destination = found.value
@@ -109,8 +106,17 @@ export class Entry {
     )
     if (!call.ok) return withLastHeartbeat(call, destination)
     exchange.onClose(authenticator.watch(principal, () => call.value.fail(TOKEN_ENDED)))
+    if (question.mayRead) exchange.onClose(this.#whenHidden(question, () => call.value.fail(HIDDEN)))
     exchange.admit()
     return call
+  }
+
+  /** Some names are addresses only for those who may read, which a new policy can end. Returns the function that cancels this. */
+  #whenHidden(question: Question, onHidden: () => void): () => void {
+    const { registry, mayRead } = this.#init
+    return registry.cluster.policy.subscribe(async () => {
+      if (!mayRead(question.principal) && !(await this.#locate({ ...question, mayRead: false })).ok) onHidden()
+    })
   }
 }
 

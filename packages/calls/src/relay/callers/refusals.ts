@@ -42,5 +42,6 @@ const dialedBy = (
   if (!requested.ok) return undefined
   const { host, url } = requested.value
   const origin = `${new URL(address.url).protocol}//${host}`
-  return { ...login.relayResource(URL.canParse(origin) ? new URL(origin).origin : address.url), url }
+  const resource = login.relayResource(URL.canParse(origin) ? new URL(origin).origin : address.url)
+  return resource && { ...resource, url }
 }

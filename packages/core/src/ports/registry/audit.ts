@@ -2,6 +2,7 @@
 import type { DeveloperId, NodeId } from '@rollcall/protocol'
 import type { AuditLink } from '../../state/audit.ts'
 import type { Change, Deed } from '../../state/change.ts'
+import type { KeptHead } from '../../state/kept-heads.ts'
 import type { RequestContext } from './entities.ts'
 
 export interface AuditChain {
@@ -9,6 +10,8 @@ export interface AuditChain {
   links(options: { readonly after: number; readonly limit: number }): Promise<readonly AuditLink[]>
   /** Verifies the whole chain and asks the peers for the heads they remember. Reads the entire chain, in slices. */
   verify(): Promise<AuditReport>
+  /** Returns the old heads that this node has kept of a peer's chain, the oldest first (A1b). */
+  keptHeads(node: NodeId, sinceMs: number, limit: number): Promise<readonly KeptHead[]>
   /** Logs a change that is neither an operation nor a decision. Those log themselves. */
   record(deed: Deed, context: RequestContext): void
   /** Returns the changes that this node and the other members have accepted. */
@@ -29,6 +32,8 @@ export interface LoggedChange extends Change {
   readonly node: { readonly id: NodeId; readonly name: string }
   /** Number of its link in the chain of that node. */
   readonly link: number
+  /** Another node has accepted the change, and this is a copy of its record (A3). */
+  readonly isCopy: boolean
 }
 
 export interface ChangeList {
@@ -47,6 +52,8 @@ export interface AuditReport {
   readonly oldest: number
   readonly firstBrokenId?: number
   readonly reason?: string
+  /** If only old heads contradict the chain: when a peer last saw it as it was before. */
+  readonly afterMs?: number
   /** Peers that remember a head of this chain. */
   readonly witnesses: readonly NodeId[]
 }

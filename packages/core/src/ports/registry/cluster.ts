@@ -14,6 +14,7 @@ import type { ManagedTeams } from '../../admission/teams.ts'
 import type { ClusterToken, ClusterTokens } from '../../admission/tokens.ts'
 import type { AuditHead } from '../../state/audit.ts'
 import type { RequestContext } from './entities.ts'
+import type { ClusterPolicy } from './policy.ts'
 import type { SearchModel } from './search.ts'
 
 /**
@@ -37,9 +38,14 @@ export interface Cluster {
    * seconds. Fails with `signature_invalid` for any other key.
    */
   decide(decision: Uint8Array, context?: RequestContext): Promise<Result<SignedDecision>>
+  /** Waits a moment for the connected nodes to store all decisions that this node has. */
+  confirmation(): Promise<Confirmation>
+  readonly policy: ClusterPolicy
   readonly tokens: Pick<ClusterTokens, 'find' | 'isRevoked' | 'list'> & {
     /** Notes that a request had this token, so that the node warns before it expires. */
     noteUse(token: ClusterToken): void
+    /** Returns the tokens that expire soon, and that this node or a connected one has seen lately. */
+    expiring(): readonly ClusterToken[]
   }
   readonly teams: Pick<ManagedTeams, 'get' | 'list' | 'denial'>
   /** Returns the managed team of the entity that has this key, or else the developer that has it. */
@@ -58,6 +64,15 @@ export interface Cluster {
    * with `validation_failed` for one that is not dead.
    */
   forget(node: NodeId): Promise<Result<NodeId>>
+}
+
+/** How far a change has spread (C3c). */
+export interface Confirmation {
+  /** Names of the members that have not confirmed it. They fetch it when they can. */
+  readonly unconfirmed: readonly string[]
+  /** Number of the full nodes that have it on disk, this one included. */
+  readonly stored: number
+  readonly fullNodes: number
 }
 
 export interface NodeView {
@@ -136,6 +151,10 @@ export const WARNING_KINDS = {
   model_unused: false,
   /** A full node searches with another model than this one, or only one of them has a model. */
   models_differ: false,
+  /** A member has other logins, rules for registration or logs, or two policies did not see each other. */
+  access_differs: false,
+  /** This node has issuers or grants that the policy of the cluster lacks. */
+  settings_ignored: false,
 } as const
 
 export interface ClusterWarning {

@@ -1,7 +1,8 @@
 /** The rules of the cluster, as they are stored. The module `calls` decides what they mean, and who may change them. */
-import type { Result, RuleDraft } from '@rollcall/protocol'
+import type { Failure, Result, RuleDraft } from '@rollcall/protocol'
 import type { Rules } from '../../rules/rules.ts'
 import type { Deed } from '../../state/change.ts'
+import type { Confirmation } from './cluster.ts'
 import type { RequestContext } from './entities.ts'
 
 export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
@@ -15,6 +16,8 @@ export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
    * earlier changes of this node are in effect. Fails with `feature_unavailable` while a member knows no rules.
    */
   change(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RuleOutcome>>
+  /** Returns the failure that these changes would get for a limit. */
+  excessOf(drafts: readonly RuleDraft[]): Failure | undefined
   /** Calls `listener` after `version` has grown. It must neither throw nor block. Returns the unsubscribe function. */
   subscribe(listener: () => void): () => void
 }
@@ -23,12 +26,10 @@ export interface RulePlan {
   /** Peers that catch up apply them in this order. */
   readonly drafts: readonly RuleDraft[]
   /** For the audit log. The bookkeeping of nodes has none. */
-  readonly deed?: Deed
+  readonly deeds: readonly Deed[]
 }
 
-export interface RuleOutcome {
-  /** That of the plan. Undefined if there was nothing to change. */
-  readonly deed: Deed | undefined
-  /** Names of the members that have not confirmed the change. They fetch it when they can. */
-  readonly unconfirmed: readonly string[]
+export interface RuleOutcome extends Confirmation {
+  /** Those of the plan, or none if there was nothing to change. */
+  readonly deeds: readonly Deed[]
 }

@@ -1,7 +1,15 @@
 /** What this node remembers of earlier tools, and of MCP servers that are gone. It is not replicated. */
 import type { DeveloperId, EntityId, Tool } from '@rollcall/protocol'
 
+/** The record of an approval names a version by this many characters of its hash. */
+export const APPROVED_HASH_CHARS = 12
+
 export interface ToolHistory {
+  /** Returns a version that the record of an approval names, also after it has left `versions`. */
+  approved(
+    service: EntityId,
+    start: string,
+  ): Promise<{ readonly version: ToolVersion; readonly set: ToolSet } | undefined>
   /** Returns the kept versions of an entity or a service, oldest first. An entity has none until its tools change. Of the implied services, only those of watchers have any. */
   versions(id: EntityId): readonly ToolVersion[]
   /** Returns the content of one of these versions. */

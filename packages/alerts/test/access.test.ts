@@ -1,0 +1,115 @@
+/** The alerts about nodes that differ in access, and about tokens that expire. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { formatPolicySettings, parsePolicySettings, signDecision } from '@rollcall/protocol'
+import { testClusterSigner } from '@rollcall/testkit'
+import { eventsOf, receiver, World } from './world.ts'
+
+const ownWith = (read, log) => ({
+  settings: parsePolicySettings(JSON.stringify({ access: { read }, log })),
+  keysInFiles: [],
+})
+
+const withOpenNode = (size) => {
+  const world = new World(size, [receiver('ops')])
+  for (const node of world.cluster.nodes) node.settings = { own: ownWith('token'), name: 'closed' }
+  world.node(0).settings = { name: 'open' }
+  return world
+}
+
+test('an open node in a private cluster is one alert, which ends when the nodes agree', async () => {
+  const world = withOpenNode(3)
+  await world.startAll(200)
+  assert.match(eventsOf(world.sent[0])[0].text, /differently: open lets anyone read, unlike closed/)
+  assert.deepEqual(world.take(), ['access.differs cluster'])
+  for (const isPrivate of [true, false]) {
+    await world.stop(world.node(0))
+    world.node(0).settings = { own: ownWith(isPrivate ? 'token' : 'everyone') }
+    await world.startAll(100)
+    assert.deepEqual(world.take(), isPrivate ? [] : ['access.differs cluster'])
+  }
+})
+
+test('P5: a node that does not print its calls, unlike the others, is one alert', async () => {
+  const world = new World(3, [receiver('ops')])
+  for (const [at, node] of world.cluster.nodes.entries()) node.settings = { own: ownWith('token', { calls: at > 0 }) }
+  await world.startAll(200)
+  assert.match(eventsOf(world.sent[0])[0].text, /differ in log.calls/)
+  assert.deepEqual(world.take(), ['access.differs cluster'])
+})
+
+test('P7: two policies that did not see each other are one alert, until the next one replaces both', async () => {
+  const world = new World(2, [receiver('ops')])
+  await world.startAll(10)
+  const applyAt = ({ registry: { cluster } }, read) => {
+    const replaces = cluster.policy.current.applied.map(({ id }) => id)
+    const policy = { replaces, text: formatPolicySettings(ownWith(read).settings) }
+    return cluster.decide(
+      signDecision(testClusterSigner, { kind: 'policy', issuedAtMs: world.nowMs, subjects: [], policy }),
+    )
+  }
+  await world.cluster.until(Promise.all([applyAt(world.node(0), 'token'), applyAt(world.node(1), 'everyone')]))
+  await world.pass(200)
+  assert.match(eventsOf(world.sent[0])[0].text, /2 policies were applied without seeing each other/)
+  assert.deepEqual(world.take(), ['access.differs cluster'])
+  await world.cluster.until(applyAt(world.node(1), 'token'))
+  await world.pass(200)
+  assert.deepEqual([world.take(), world.node(0).registry.cluster.view().warnings], [[], []])
+})
+
+test('a node of 0.4.0 never retries an alert that it cannot word, and loses none', async () => {
+  const world = withOpenNode(2)
+  const old = world.node(1)
+  world.answer = () => ({ status: 500 })
+  await world.startNode(world.node(0))
+  await world.startNode(old)
+  // Plays that release: it announces nothing, and finds no difference.
+  const plain = (bytes) => Buffer.from(String(Buffer.from(bytes)).replace(',"knowsAccess":true', ''))
+  const [answerNew, answerOld] = [0, 1].map((turn) => world.alerts(turn).answer.bind(world.alerts(turn)))
+  world.alerts(0).answer = (body, from) => answerNew(plain(body), from)
+  world.alerts(1).answer = (body, from) => plain(answerOld(body, from))
+  old.registry.cluster.view = () => ({ warnings: [], nodes: [{}] })
+  await world.pass(10)
+  // The later failure and the difference wait together behind the retries of the first.
+  for (const name of ['first', 'second']) {
+    await world.goodbye(await world.agent(name, old), 'exited')
+    await world.pass(40)
+  }
+  world.answer = ({ node }) => ({ status: node === old ? 204 : 500 })
+  await world.pass(300)
+  assert.deepEqual(world.take(), ['entity.down first', 'entity.down second'])
+  world.answer = () => ({ status: 204 })
+  await world.pass(400)
+  assert.deepEqual(world.take(), ['access.differs cluster'])
+})
+
+test('a team gets one alert before a token expires that only an edge node sees', async () => {
+  const teams = ['shop', 'mall'].map((name) => receiver(name, { teams: [name] }))
+  const world = new World(3, [...teams, receiver('pager', { format: 'alertmanager', types: ['token.expiring'] })])
+  const edge = world.node(2)
+  edge.settings = { mode: 'edge' }
+  world.receivers.set(edge, [])
+  await world.startAll(10)
+  const { registry } = world.node(0)
+  const team = registry.catalog.get((await world.service('shop', 'pay')).id).developerId
+  const [used, unused] = ['a'.repeat(64), 'b'.repeat(64)]
+  for (const sha256 of [used, unused]) {
+    const grant = { sha256, scopes: ['register'], teams: [team], expiresAtMs: world.nowMs + 500_000, note: 'hidden' }
+    const decision = signDecision(testClusterSigner, { kind: 'grant', issuedAtMs: world.nowMs, subjects: [], grant })
+    assert.ok((await world.cluster.until(registry.cluster.decide(decision))).ok)
+  }
+  const useAfter = async (seconds) => {
+    await world.pass(seconds)
+    const { tokens } = edge.registry.cluster
+    tokens.noteUse(tokens.find(used))
+    await world.pass(20)
+    return world.take('shop')
+  }
+  const paged = () => JSON.parse(world.sent.findLast(({ to }) => to === 'pager').body)[0].annotations
+  assert.deepEqual(await useAfter(370), [])
+  assert.deepEqual(await useAfter(20), ['token.expiring token aaaaaaaaaaaa'])
+  assert.match(paged().summary, /^The token a+ of the team shop is in use, and it expires at \S+Z\. Replace it/)
+  assert.deepEqual([await useAfter(20), paged().end_event_id], [[], undefined])
+  assert.deepEqual([await useAfter(40), world.take('mall')], [[], []])
+  assert.ok(paged().end_event_id)
+})

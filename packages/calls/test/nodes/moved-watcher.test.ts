@@ -1,0 +1,53 @@
+/** Rules about a watcher whose file has moved. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { nativeSigner } from '@rollcall/identity/node'
+import { lastingProofJson } from '@rollcall/protocol'
+import { targetOf } from '../../../watcher/src/index.ts'
+import { lastingIdOf } from '../../src/rules/lasting-id.ts'
+import { company, eventually } from './support/company.ts'
+
+const { cluster, a, payments, listed, server, watch } = await company()
+const command = async (line) => {
+  const { stdout, stderr } = await cluster.command(line, { ROLLCALL_TOKEN: payments })
+  return stdout + stderr
+}
+const answers = (name, pattern) =>
+  eventually(`${pattern} from ${name}`, async () =>
+    pattern.test(await command(`call ${name} echo -d {"text":"passed"}`)),
+  )
+
+test('Q4: a rule by name survives a move, and one with the id of the old place names the cause', async (t) => {
+  const [{ url }, names] = [await server(), ['fresh', 'stored', 'mixed']]
+  const follow = async (to) => to.want(names.map((name) => targetOf({ name, url, callable: true })))
+  const startIn = (folder) => watch([], { name: 'east', sources: [{ name: `${folder}/services.yaml`, follow }] })
+  const first = await startIn('/before')
+  for (const name of names) await listed(name)
+  const [{ entity }] = a.registry.catalog.watchers()
+  await command('service watchers payments/fresh east')
+  await command(`service watchers payments/stored ${entity.id}`)
+  const view = a.registry.cluster.view()
+  const nodes = view.nodes.map((node) => ({ ...node, version: '0.4.0' }))
+  t.mock.method(a.registry.cluster, 'view', () => ({ ...view, nodes }))
+  assert.match(await command('service watchers payments/mixed east'), new RegExp(entity.id))
+  t.mock.restoreAll()
+
+  await first.stop()
+  await startIn('/after')
+  await answers('fresh', /passed/)
+  await answers('stored', /allowed name but another id, because its files have moved/)
+  await command('service watchers payments/stored east')
+  await answers('stored', /passed/)
+  assert.match(await command('service watchers payments/stored east --remove'), /no watcher, until/)
+  assert.match(await command(`service watchers payments/fresh ${entity.id} --remove`), /no watcher, until/)
+})
+
+test('a lasting id counts only if its key and that of the watcher have signed each other', () => {
+  const [lasting, watcher, other] = [1, 2, 3].map((byte) => nativeSigner(new Uint8Array(32).fill(byte)))
+  const idWith = (watcherProof) =>
+    lastingIdOf({ vitals: { entity: () => ({ record: { publicKey: watcher.publicKey, profile: { watcherProof } } }) } })
+  const [proof, ofOther] = [lastingProofJson(lasting, watcher), lastingProofJson(lasting, other)]
+  assert.equal(idWith(proof), proof.entity_id)
+  for (const member of ['signature', 'countersignature'])
+    for (const value of [ofOther[member], '']) assert.equal(idWith({ ...proof, [member]: value }), undefined)
+})

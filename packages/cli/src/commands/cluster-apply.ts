@@ -1,0 +1,21 @@
+import type { Command } from 'commander'
+import { withTokenOption } from '../credentials/admin-token.ts'
+import { withDataOptions } from '../local/data-folder.ts'
+import type { ApplyOptions } from '../policy/apply.ts'
+import type { Context } from '../program/context.ts'
+
+/** `rollcall cluster apply`: makes a policy file true at all nodes, without a restart. */
+export const clusterApply = (command: Command) => {
+  withTokenOption(
+    withDataOptions(
+      command.description('set access, logins, teams and rules from a file; a change needs the cluster key'),
+    ),
+  )
+    .argument('<file>', 'policy file (TOML), or - for standard input')
+    .option('--check', 'change nothing, and exit with 1 if the cluster differs from the file')
+    .option('--prune', 'also remove the teams and rules that the file leaves out')
+    .option('--yes', 'do not ask at a terminal, and agree to changes that widen access')
+    .option('--strict', 'fail unless a majority of the full nodes has the policy')
+  return async (context: Context, path: string, options: ApplyOptions): Promise<number> =>
+    (await import('../policy/apply.ts')).applyPolicy(context, path, options)
+}

@@ -1,0 +1,104 @@
+/** Creates and removes teams with the cluster key. A repetition completes what an interruption has left. */
+import type { ConfirmationJson } from '@rollcall/answers'
+import { DeveloperClient, RollcallError } from '@rollcall/client'
+import { type DeveloperId, isJsonObject, type JsonObject, type Signer } from '@rollcall/protocol'
+import type { DataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+import { bannedIds } from '../remote/unknown-subjects.ts'
+import { listClusterTokens, revokeClusterToken } from './cluster-tokens.ts'
+import { decideAll, submitDecision } from './decide.ts'
+import { type ListedTeam, type TeamKeyOptions, teamKey } from './teams.ts'
+
+export interface PreparedTeam {
+  readonly id: DeveloperId
+  readonly name: string
+  readonly isNew: boolean
+  create(): Promise<void>
+}
+
+/** Changes nothing. @throws CommandError if the name or the key is taken. */
+export const prepareTeam = async (
+  context: Context,
+  name: string,
+  options: TeamKeyOptions,
+  teams: readonly ListedTeam[],
+): Promise<PreparedTeam> => {
+  const { id, signer } = await teamKey(context, name, options)
+  const [holder, developer] = await Promise.all([
+    found(context, `/v1/handles/${name}`),
+    found(context, `/v1/developers/${id}`),
+  ])
+  const other = holder?.developer_id ?? teams.find((team) => team.name === name)?.developer_id ?? id
+  if (other !== id && teams.some((team) => team.developer_id === other))
+    throw conflict(`the team ${name} exists with another key`)
+  if (other !== id)
+    throw conflict(
+      `the name ${name} belongs to ${other}; to make that developer a team, pass its key as --from-key to \`rollcall team create\``,
+    )
+  const handle = developer?.dev_handle || teams.find((team) => team.developer_id === id)?.name || name
+  if (handle !== name) throw conflict(`this key has the name ${handle}; run \`rollcall team create ${handle}\` with it`)
+  if (holder === undefined && (await bannedIds(context)).includes(id))
+    throw new CommandError({
+      code: 'banned',
+      exit: EXIT.rejected,
+      message: `the team ${name} is banned; \`rollcall unban ${id}\` lifts that`,
+    })
+  const isNew = !teams.some((team) => team.developer_id === id)
+  const create = async (): Promise<void> => {
+    // Comes first: it is refused while old nodes run, and nothing has changed then.
+    if (isNew)
+      await submitDecision(context, options, {
+        kind: 'manage',
+        subjects: [],
+        team: { id, name },
+        nowMs: context.nowMs(),
+      })
+    if (holder === undefined) await claimName(context, signer, name)
+  }
+  return { id, name, isNew, create }
+}
+
+const found = (context: Context, path: string): Promise<JsonObject | undefined> =>
+  context
+    .client()
+    .read(path)
+    .catch((error: unknown) =>
+      error instanceof RollcallError && error.http === 404 ? undefined : Promise.reject(error),
+    )
+
+const conflict = (message: string): CommandError => new CommandError({ code: 'conflict', exit: EXIT.rejected, message })
+
+const claimName = async (context: Context, signer: Signer, name: string): Promise<void> => {
+  const developer = new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer })
+  await developer.register({ name, handle: name }).catch((error: unknown) => {
+    if (error instanceof RollcallError && error.code === 'already_registered') return developer.claimHandle(name)
+    if (!(error instanceof RollcallError) || error.details?.setting === undefined) throw error
+    const message = `${error.message}; add ${developer.id} to registration.developers, and repeat this command`
+    throw new RollcallError(error.code, message, error)
+  })
+}
+
+export const tokensOfTeam = async (
+  context: Context,
+  options: DataOptions,
+  id: DeveloperId,
+): Promise<readonly string[]> =>
+  (await listClusterTokens(context, options))
+    .filter(({ teams }) => Array.isArray(teams) && teams.some((team) => isJsonObject(team) && team.developer_id === id))
+    .map((token) => String(token.id))
+
+/** Each revocation waits for the other nodes, so one that hangs would hold up the next. */
+const TOKENS_AT_ONCE = 50
+
+export const removeTeam = async (
+  context: Context,
+  options: DataOptions,
+  id: DeveloperId,
+  tokens: readonly string[],
+): Promise<ConfirmationJson> => {
+  // First the tokens, with which running programs would register again.
+  for (let at = 0; at < tokens.length; at += TOKENS_AT_ONCE)
+    await Promise.all(tokens.slice(at, at + TOKENS_AT_ONCE).map((token) => revokeClusterToken(context, options, token)))
+  return decideAll(context, options, { kind: 'remove', subjects: [id] })
+}

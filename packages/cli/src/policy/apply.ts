@@ -1,0 +1,94 @@
+/** Shows how a cluster differs from its policy file, asks, and changes it. */
+import type { PolicyDifferenceJson } from '@rollcall/answers'
+import { revealed } from '@rollcall/protocol'
+import { clusterKey } from '../credentials/cluster-key.ts'
+import { type ConfirmOptions, canAsk, confirm } from '../output/confirm.ts'
+import { counted } from '../output/counted.ts'
+import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
+import { type Application, prepare, spreadSoFar } from './carry-out.ts'
+import { planFor } from './plan.ts'
+import { readCluster } from './present.ts'
+import { readPolicyFile } from './read-file.ts'
+
+export type ApplyOptions = Application['options'] & ConfirmOptions & StrictOptions & { readonly check?: true }
+
+const SIGNS = { add: '+', remove: '-', extra: '?', keep: '=' } as const
+const REMARKS = {
+  add: '',
+  remove: '',
+  extra: 'not in the file; --prune removes it',
+  keep: 'set by a command, so it stays',
+} as const
+const WARNINGS_MAX = 20
+
+/** Returns the exit code. */
+export const applyPolicy = async (context: Context, path: string, options: ApplyOptions): Promise<number> => {
+  const file = await readPolicyFile(context, path)
+  const cluster = await context.progress('reading the cluster', readCluster(context, options, options.check !== true))
+  const plan = await context.progress('comparing', planFor(file, cluster, options.prune === true))
+  const { differences, warnings } = plan
+  show(context, differences, warnings)
+  const drift = differences.filter(({ change }) => change !== 'keep')
+  const changes = drift.filter(({ change }) => change !== 'extra')
+  const json = {
+    differences,
+    warnings,
+    differs: drift.length > 0,
+    widens: changes.some(({ widens }) => widens),
+    applied: false,
+  }
+  const verdict =
+    drift.length === 0
+      ? 'the cluster matches the file'
+      : `the cluster differs from the file in ${counted(drift.length, 'place')}`
+  if (options.check) {
+    const notes =
+      cluster.policy.applied.length === 0 ? ['no policy is applied yet, so each node follows its own settings'] : []
+    context.result({ json, quiet: [], human: [verdict], notes })
+    return drift.length === 0 ? EXIT.ok : EXIT.failed
+  }
+  if (changes.length === 0 && !plan.signsSettings && !plan.changesRules)
+    return reportRestriction(context, options, {
+      json,
+      quiet: [],
+      human: [`nothing was changed: ${verdict}`],
+      spread: await spreadSoFar(cluster),
+    })
+  await clusterKey(context, options)
+  const carryOut = await context.progress('checking', prepare(context, { file, cluster, plan, options }))
+  await agree(context, options, changes)
+  const spread = await context.progress('applying', carryOut())
+  const [made, left] = [counted(changes.length, 'change'), drift.length - changes.length]
+  const human = [
+    left === 0
+      ? `applied the policy, with ${made}`
+      : `made ${made}, but the cluster still differs from the file in ${counted(left, 'place')}: each line with ? counts until you pass --prune`,
+  ]
+  return reportRestriction(context, options, { json: { ...json, applied: true }, quiet: [], human, spread })
+}
+
+const show = (context: Context, differences: readonly PolicyDifferenceJson[], warnings: readonly string[]): void => {
+  for (const { change, text, widens } of context.json || context.quiet ? [] : differences) {
+    const remark = widens ? context.style.red(text.startsWith('log.') ? 'logs less' : 'widens access') : REMARKS[change]
+    context.line(`${SIGNS[change]} ${revealed(text)}${remark && `  [${remark}]`}`)
+  }
+  for (const warning of warnings.slice(0, WARNINGS_MAX)) context.warn(warning)
+  if (warnings.length > WARNINGS_MAX) context.warn(`and ${warnings.length - WARNINGS_MAX} more, which --json shows`)
+}
+
+/** @throws CommandError unless the user agrees. A script agrees to restrictions by itself. */
+const agree = async (
+  context: Context,
+  options: ConfirmOptions,
+  changes: readonly PolicyDifferenceJson[],
+): Promise<void> => {
+  const [first] = changes.filter(({ widens }) => widens)
+  if (options.yes) return
+  if (canAsk(context))
+    return confirm(context, options, `this applies to all nodes${first ? ', and widens access' : ''}`)
+  if (first === undefined) return
+  const message = `nothing was changed, because the file widens access or logs less, as in "${SIGNS[first.change]} ${first.text}"; pass --yes to agree`
+  throw new CommandError({ code: 'cancelled', exit: EXIT.failed, message })
+}

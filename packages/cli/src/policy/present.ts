@@ -1,0 +1,88 @@
+/** Reads what a cluster has now, with its key or as an admin. */
+import type { AdminRuleListJson, ClusterPolicyJson } from '@rollcall/answers'
+import { RollcallClient, RollcallError } from '@rollcall/client'
+import { type PolicySettings, parsePolicySettings } from '@rollcall/protocol'
+import { adminToken } from '../credentials/admin-token.ts'
+import { clusterKey, isAtThisMachine } from '../credentials/cluster-key.ts'
+import { type ListedTeam, listTeams } from '../credentials/teams.ts'
+import type { DataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+
+export interface NamedSettings {
+  readonly name: string
+  readonly settings: PolicySettings
+}
+
+export interface PresentCluster {
+  readonly client: RollcallClient
+  readonly policy: ClusterPolicyJson
+  /** The own settings of the nodes that have answered. */
+  readonly nodes: readonly NamedSettings[]
+  /** One sentence for each of the other nodes. */
+  readonly unknown: readonly string[]
+  /** The policies that count, or without one the same as `nodes`. */
+  readonly sources: readonly NamedSettings[]
+  readonly teams: readonly ListedTeam[]
+  readonly rules: AdminRuleListJson
+}
+
+/** A node waits for its peers, and compares thousands of rules. */
+const TIMEOUTS = { attemptTimeoutMs: 20_000, deadlineMs: 60_000 }
+
+/** @param prefersKey false uses a key that no option names only if there is no token or login. */
+export const readCluster = async (
+  context: Context,
+  options: DataOptions,
+  prefersKey: boolean,
+): Promise<PresentCluster> => {
+  const client = await operatorClient(context, options, prefersKey)
+  const policy = (await client.read('/v1/cluster/policy').catch((error: unknown) => {
+    if (!(error instanceof RollcallError) || error.http !== 404) throw error
+    throw new CommandError({
+      code: 'feature_unavailable',
+      exit: EXIT.rejected,
+      message: `${error.registry} knows no policies; upgrade all nodes to version 0.5`,
+    })
+  })) as unknown as ClusterPolicyJson
+  const nodes = policy.nodes.flatMap(({ name, settings }) =>
+    settings === undefined ? [] : { name, settings: parsePolicySettings(settings) },
+  )
+  const applied = policy.applied.map(({ at, settings }) => ({
+    name: `the policy of ${at}`,
+    settings: parsePolicySettings(settings),
+  }))
+  const unknown = policy.nodes.flatMap(({ name, settings }) =>
+    settings === undefined ? `${name} did not tell its own settings, which may differ` : [],
+  )
+  const rules = (await client.read('/v1/rules/admins')) as unknown as AdminRuleListJson
+  return {
+    client,
+    policy,
+    nodes,
+    unknown,
+    sources: applied.length > 0 ? applied : nodes,
+    teams: await listTeams(context, client),
+    rules,
+  }
+}
+
+const operatorClient = async (context: Context, options: DataOptions, prefersKey: boolean): Promise<RollcallClient> => {
+  const isNamed = (options.data ?? options.config) !== undefined
+  const hasToken = context.hasTokenOrLogin || Boolean(context.environment.ROLLCALL_ADMIN_TOKEN)
+  // The registry of someone else could repeat a request that the key of this machine has signed.
+  const isMeant = isAtThisMachine(context) || Boolean(context.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
+  const key =
+    (isNamed || prefersKey || (!hasToken && isMeant)) &&
+    (await clusterKey(context, options).catch((error: unknown) => {
+      if (isNamed || !(error instanceof UsageError)) throw error
+    }))
+  const token = key
+    ? undefined
+    : await adminToken(context, 'Reading the policy', 'the cluster key in --data DIR, or an admin token')
+  return new RollcallClient({
+    ...context.optionsWithoutToken(context.registries.urls),
+    ...TIMEOUTS,
+    ...(token && { token }),
+  })
+}

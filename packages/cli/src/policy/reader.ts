@@ -1,0 +1,173 @@
+/** Turns the tables of a policy file into settings, teams and rules. Names count in any case, apart from those of tools and claims. */
+import type { AdminRulesJson } from '@rollcall/answers'
+import { type FileProblem, readPolicySettings } from '@rollcall/node/config'
+import {
+  foldHandle,
+  formatPolicySettings,
+  handleProblem,
+  isJsonObject,
+  nearestName,
+  POLICY_LIMITS,
+  type PolicySettings,
+  parseEntityId,
+  quoteText,
+  utf8,
+} from '@rollcall/protocol'
+
+export interface WantedPolicy {
+  readonly settings: PolicySettings
+  readonly teams: readonly string[]
+  readonly services: readonly AdminRulesJson[]
+  /** Undefined leaves it as it is. */
+  readonly needsApproval: boolean | undefined
+}
+
+/** A value, with the way to it as the file spells it. */
+interface Entry {
+  readonly name: string
+  readonly value: unknown
+  readonly path: FileProblem['path']
+}
+
+const OWN_SECTIONS = ['teams', 'services', 'approval']
+const SECTIONS = ['access', 'registration', 'log', ...OWN_SECTIONS]
+const ALL_CALLERS = 'callers'
+
+const lowered = (text: string): string => text.toLowerCase()
+const teamNamed = (text: string): string => foldHandle(text.trim().replace(/^@/, ''))
+const asWritten = (text: string): string => text
+const toolsNamed = (text: string): string => text.trim().replace(/^\*+$/, '*')
+
+const suggestion = (name: string, known: readonly string[]): string => {
+  const near = nearestName(name.slice(0, 200), known)
+  return near === undefined ? '' : ` (did you mean ${near}?)`
+}
+
+export class PolicyReader {
+  readonly problems: FileProblem[] = []
+  #teams: readonly string[] = []
+
+  read(document: object): WantedPolicy {
+    const sections = this.#entries({ name: 'the file', value: document, path: [] }, lowered)
+    const section = (name: string): Entry | undefined => sections.find((one) => one.name === name)
+    this.#teams = this.#entries(section('teams'), teamNamed).map((team) => this.#team(team))
+    const { required } = this.#keys(section('approval'), ['required'])
+    if (required && typeof required.value !== 'boolean')
+      this.#refuse(required, 'invalid approval.required: expected true or false')
+    return {
+      settings: this.#settings(sections.filter(({ name }) => !OWN_SECTIONS.includes(name))),
+      teams: this.#teams,
+      services: this.#entries(section('services'), asWritten).map((service) => this.#service(service)),
+      needsApproval: required && required.value === true,
+    }
+  }
+
+  #settings(sections: readonly Entry[]): PolicySettings {
+    const given = new Map<string, unknown>()
+    for (const section of sections) {
+      const [entries, meant] = [
+        this.#entries(section, lowered),
+        SECTIONS.includes(section.name) ? '' : suggestion(section.name, SECTIONS),
+      ]
+      if (meant !== '' || (entries.length === 0 && isJsonObject(section.value) && !SECTIONS.includes(section.name)))
+        this.#refuse(section, `unknown section ${quoteText(section.name)}${meant}`)
+      else for (const { name, value } of entries) given.set(`${section.name}.${name}`, value)
+    }
+    const { settings, problems } = readPolicySettings(given)
+    this.problems.push(...problems)
+    if (utf8(formatPolicySettings(settings)).length > POLICY_LIMITS.textBytesMax)
+      this.problems.push({
+        path: ['access'],
+        text: 'the settings take more than 1 MiB; teams_claim can replace a grant for each team',
+      })
+    return settings
+  }
+
+  #team(team: Entry): string {
+    const problem = handleProblem(team.name)
+    if (problem !== undefined) this.#refuse(team, `invalid name of a team ${quoteText(team.name)}: ${problem}`)
+    for (const key of this.#entries(team, lowered))
+      this.#refuse(key, `a team has no key ${quoteText(key.name)}; its members come from tokens and access.grants`)
+    return team.name
+  }
+
+  #service(service: Entry): AdminRulesJson {
+    const [, owner] = /^([^/]+)\/./s.exec(service.name) ?? []
+    if (owner === undefined)
+      this.#refuse(service, `invalid service ${quoteText(service.name)}: expected [services."TEAM/NAME"]`)
+    else this.#requireTeam(service, teamNamed(owner))
+    const { allow, watchers, disable } = this.#keys(service, ['allow', 'watchers', 'disable'])
+    return {
+      service: service.name,
+      ...(allow && { allow: this.#entries(allow, teamNamed).flatMap((team) => this.#allowed(team)) }),
+      ...(watchers && {
+        watchers: this.#texts(watchers).map((text) => ({ id: this.#watcher(watchers, text), name: '' })),
+      }),
+      disable: disable ? this.#disabled(disable) : [],
+    }
+  }
+
+  #allowed(team: Entry): NonNullable<AdminRulesJson['allow']> {
+    if (team.name !== ALL_CALLERS) this.#requireTeam(team, team.name)
+    return this.#texts(team).map((tools) => ({ team: team.name, tools: toolsNamed(tools) }))
+  }
+
+  #watcher(entry: Entry, text: string): string {
+    const id = parseEntityId(lowered(text.trim()))
+    if (id === undefined)
+      this.#refuse(
+        entry,
+        `invalid watcher ${quoteText(text)}: expected its id, because anybody can take a name; \`rollcall service watchers\` shows the id`,
+      )
+    return id ?? ''
+  }
+
+  /** It is a list of tools, or a table of tools with their reasons. */
+  #disabled(entry: Entry): AdminRulesJson['disable'] {
+    if (!isJsonObject(entry.value)) return this.#texts(entry).map((tools) => ({ tools: toolsNamed(tools), reason: '' }))
+    return this.#entries(entry, toolsNamed).map((tool) => {
+      if (typeof tool.value !== 'string')
+        this.#refuse(tool, `invalid disable of ${quoteText(tool.name)}: expected "TOOL" = "the reason"`)
+      return { tools: tool.name, reason: typeof tool.value === 'string' ? tool.value : '' }
+    })
+  }
+
+  #requireTeam(entry: Entry, name: string): void {
+    if (!this.#teams.includes(name))
+      this.#refuse(entry, `the file has no [teams.${name}]${suggestion(name, this.#teams)}`)
+  }
+
+  #texts(entry: Entry): readonly string[] {
+    const items = [entry.value].flat()
+    const texts = items.filter((item): item is string => typeof item === 'string' && item.trim() !== '')
+    if (texts.length < items.length)
+      this.#refuse(entry, `invalid ${entry.name}: expected a list of names; ["*"] stands for all tools`)
+    return texts
+  }
+
+  #keys(table: Entry | undefined, known: readonly string[]): Readonly<Record<string, Entry | undefined>> {
+    const entries = this.#entries(table, lowered)
+    for (const one of entries.filter(({ name }) => !known.includes(name)))
+      this.#refuse(one, `unknown key ${quoteText(one.name)}: expected ${known.join(' or ')}`)
+    return Object.fromEntries(entries.map((one) => [one.name, one]))
+  }
+
+  #entries(table: Entry | undefined, fold: (name: string) => string): readonly Entry[] {
+    if (table === undefined) return []
+    const isTable = isJsonObject(table.value) && !(table.value instanceof Date)
+    if (!isTable)
+      this.#refuse(table, `invalid ${table.name}: expected a table, which begins with its name in single [brackets]`)
+    const entries = new Map<string, Entry>()
+    for (const [written, value] of isTable ? Object.entries(table.value as object) : []) {
+      const entry = { name: fold(written), value, path: [...table.path, written] }
+      if (entries.has(entry.name))
+        this.#refuse(entry, `${quoteText(entry.name)} is listed twice, in different spellings`)
+      entries.set(entry.name, entry)
+    }
+    return [...entries.values()]
+  }
+
+  #refuse({ path }: Entry, text: string): void {
+    this.problems.push({ path, text })
+  }
+}

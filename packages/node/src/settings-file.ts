@@ -1,0 +1,94 @@
+/** Follows the settings file of a running node, so that its alert receivers change without a restart. */
+import { stat } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { type Config, type LoadedConfig, propertyName, SETTINGS, type SettingKey, splitKey } from './config/index.ts'
+import type { RunningNode } from './start.ts'
+
+const POLL_MS = 1_000
+const RELOADED: readonly SettingKey[] = [
+  'alerts.receivers',
+  'alerts.webhook_url',
+  'alerts.webhook_format',
+  'alerts.webhook_secret',
+]
+
+type Node = Pick<RunningNode, 'log' | 'reconfigure'>
+type Loaded = LoadedConfig & { readonly ok: true }
+
+export class SettingsFile {
+  readonly #node: Node
+  readonly #atStart: Loaded
+  readonly #load: () => LoadedConfig
+  #applied: Config
+  /** Versions of the file at the last check, and when it was last read. */
+  #seen: string | undefined
+  #read: string | undefined
+
+  constructor(node: Node, atStart: Loaded, load: () => LoadedConfig) {
+    this.#node = node
+    this.#atStart = atStart
+    this.#load = load
+    this.#applied = atStart.config
+  }
+
+  /** Polls, because Kubernetes replaces a symbolic link, which `watch` does not follow. Returns a function that stops it. */
+  poll(): () => Promise<void> {
+    let checking: Promise<void> | undefined
+    const timer = setInterval(() => {
+      checking ??= this.check().finally(() => {
+        checking = undefined
+      })
+    }, POLL_MS)
+    return async () => {
+      clearInterval(timer)
+      await checking
+    }
+  }
+
+  /** Reads a file once it is the same at two checks, because the first half of a file can be valid too. */
+  async check(): Promise<void> {
+    const { file } = this.#atStart
+    if (file === '') return
+    // Loading reports why a file cannot be read.
+    const [found] = await Promise.allSettled([stat(file)])
+    const stats = found.status === 'fulfilled' ? found.value : undefined
+    // A pipe can be read only once.
+    if (stats?.isFile() === false) return
+    const version = [stats?.ino, stats?.size, stats?.ctimeMs].join()
+    const isSettled = version === this.#seen
+    this.#seen = version
+    if (!isSettled || version === this.#read) return
+    this.#read = version
+    try {
+      await this.#reload(stats?.size === 0)
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error)
+      this.#node.log.warn('settings not reloaded; keeping the previous ones', { file, reason })
+    }
+  }
+
+  async #reload(isEmpty: boolean): Promise<void> {
+    const { log } = this.#node
+    const loaded = this.#load()
+    if (!loaded.ok) throw new Error(loaded.problems.join(' '))
+    const { config, file } = loaded
+    const changed = changedKeys(this.#applied, config).filter((key) => RELOADED.includes(key))
+    if (changed.length > 0) {
+      // `command > FILE` leaves the file empty while the command runs, and after it has failed.
+      if (isEmpty) throw new Error('the file is empty; to remove all settings, leave a comment in it')
+      await this.#node.reconfigure(config)
+      this.#applied = config
+      log.info(`settings reloaded: ${changed.join(', ')}`, { file })
+    }
+    const waiting = changedKeys(this.#atStart.config, config).filter((key) => !RELOADED.includes(key))
+    if (waiting.length > 0) log.warn(`changed settings need a restart: ${waiting.join(', ')}`, { file })
+  }
+}
+
+type Sections = Readonly<Record<string, Readonly<Record<string, unknown>>>>
+
+const changedKeys = (before: Sections, after: Sections): SettingKey[] =>
+  SETTINGS.map(({ key }) => key).filter((key) => {
+    const [section, name] = splitKey(key)
+    return !isDeepStrictEqual(before[section]?.[propertyName(name)], after[section]?.[propertyName(name)])
+  })
