@@ -5,6 +5,8 @@ import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { company } from '../../packages/calls/test/nodes/support/company.ts'
 import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
+import { RequestQueue } from '../../packages/http/src/server/request-queue.ts'
+import { LocalCluster } from './local-cluster.ts'
 import { CLOSED, eventually, operatorOf, statusAt } from './policy-support.ts'
 
 const { cluster, a, b, payments, support, watch, byHand, callable } = await company([])
@@ -56,8 +58,24 @@ test('a bad file changes nothing, and its error names the line', async () => {
     assert.match(stderr, error)
     assert.equal(code, 2)
   }
+  assert.match((await apply('read = "token"\n')).stderr, /line 1: "read" needs the name of its section/)
   assert.match((await apply('# nothing\n', '--yes --prune')).stderr, /has no policy/)
   assert.deepEqual(stateOf(a), before)
+})
+
+test('the key of another cluster gets advice about the key, and not about tokens', async (t) => {
+  const other = new LocalCluster()
+  t.after(() => other.clear())
+  await other.key()
+  const { stderr } = await operatorOf(join(other.folder, 'cluster.key'), () => a).apply(BASE)
+  assert.match(stderr, /belongs to another cluster. Check --registry, and that --data/)
+})
+
+test('a command with the key outlasts a moment of overload', async (t) => {
+  const refusals = [true, true]
+  t.mock.method(RequestQueue.prototype, 'rejects', () => refusals.pop() ?? false)
+  assert.match(await done('team list'), /payments/)
+  assert.deepEqual(refusals, [])
 })
 
 test('a terminal asks before an apply, and before a disable that matches nothing', async () => {
@@ -93,6 +111,36 @@ test('Q8: a script applies restrictions without --yes, the team cannot widen the
   assert.deepEqual(stateOf(a), before)
 })
 
+test('a mistyped name of a service cannot take the rules from the real one, unless the file says so', async () => {
+  const [before, mistyped] = [stateOf(a), BASE + RULES.replace('ledger', 'leger')]
+  for (const options of ['--check', '--prune --yes']) {
+    const { code, stderr } = await apply(mistyped, options)
+    assert.match(stderr, /line 7: no service has the name payments\/leger, .* rules of payments\/ledger/)
+    assert.equal(code, 2)
+  }
+  assert.equal((await apply(`${mistyped}[services."payments/ledger"]`, '--check')).code, 1)
+  assert.deepEqual(stateOf(a), before)
+})
+
+test('a script needs --yes to prune a team that is in use', async () => {
+  const { code, stdout } = await apply(
+    (BASE + RULES).replaceAll('support', 'helpdesk').replace('helpdesk = ["ab*"]', ''),
+    '--prune',
+  )
+  assert.match(stdout, /^- team support, .* 1 token {2}\[cannot be undone]/m)
+  assert.deepEqual([code, await mayCall('about')], [1, true])
+})
+
+test('an apply changes nothing if the cluster has changed while the terminal asked', async () => {
+  const meanwhile = async () => {
+    await done('service disable payments/ledger:typed', asAdmin)
+    return 'y'
+  }
+  const { stderr } = await apply(`${BASE}${RULES}[teams.late]`, '', { typed: meanwhile })
+  assert.match(stderr, /nothing was changed, because the cluster has changed meanwhile/)
+  await done('service enable payments/ledger:typed', asAdmin)
+})
+
 test('the file counts the same with a byte order mark, CRLF, UTF-16 or names in another case', async () => {
   const windows = `\uFEFF# für alle\n${BASE}${RULES}`.replaceAll('\n', '\r\n')
   const shouted = (BASE + RULES).toUpperCase().replace('AB*', 'ab*')
@@ -113,7 +161,7 @@ test('Q8: what the file leaves out goes only with --prune, which lifts no disabl
   const [before, kept] = [approved(), await apply(BASE)]
   assert.match(
     kept.stdout,
-    /^= approval.*\n\? team interns.*\? payments\/ledger: disable about .*= payments\/ledger: disable empty \(incident\).*nothing was changed/s,
+    /^= approval.*required = false]\n\? team interns.*\? payments\/ledger: disable about .*= payments\/ledger: disable empty \(incident\).*nothing was changed/s,
   )
   assert.deepEqual([kept.code, (await apply(BASE, '--check')).code, (await apply(BASE, '--prune')).code], [0, 1, 1])
   assert.equal(await mayCall('about'), false)
@@ -176,6 +224,7 @@ test('an apply of 200 teams and 10,000 rules is completed after an interruption,
   const exported = await done('cluster export', { ...asAdmin, at: b })
   assert.deepEqual([exported.match(/^\[teams/gm).length, exported.match(/"get_\*"|"list"/g).length], [202, 10_000])
   assert.match(exported, /\\U000e0041ü/)
+  assert.match(await done('audit log --service team-7/s1', asAdmin), /applied rules to team-7\/s1 /)
   assert.deepEqual(await apply(exported, '--check --prune'), {
     code: 0,
     stdout: 'the cluster matches the file\n',

@@ -17,10 +17,10 @@ export const statusAt = async ({ url }, path, token) => {
   return response.status
 }
 
-/** Replaces the standard input by a terminal at which somebody types this line. */
+/** Replaces the standard input by a terminal at which somebody answers with this line, or with the result of this function. */
 const typing = (line) => {
   const terminal = Object.assign(new PassThrough(), { isTTY: true })
-  terminal.write(`${line}\n`)
+  terminal.once('resume', async () => terminal.write(`${typeof line === 'function' ? await line() : line}\n`))
   return mock.getter(process, 'stdin', () => terminal)
 }
 

@@ -58,6 +58,7 @@ export const PolicyDifferenceSchema = Type.Object({
   }),
   text: Type.String(),
   widens: Type.Boolean({ description: 'It lets somebody do more, or logs less.' }),
+  irreversible: Type.Optional(Type.Boolean({ description: 'Applying the earlier file does not take it back.' })),
 })
 export type PolicyDifferenceJson = Static<typeof PolicyDifferenceSchema>
 

@@ -1,5 +1,6 @@
 /** Follows the settings file of a running node, so that its alert receivers change without a restart. */
 import { stat } from 'node:fs/promises'
+import { isatty } from 'node:tty'
 import { isDeepStrictEqual } from 'node:util'
 import { type Config, type LoadedConfig, propertyName, SETTINGS, type SettingKey, splitKey } from './config/index.ts'
 import type { RunningNode } from './start.ts'
@@ -39,7 +40,12 @@ export class SettingsFile {
         checking = undefined
       })
     }, POLL_MS)
+    const { file } = this.#atStart
+    const onHangUp = (): void => this.#node.log.info('received SIGHUP; changes of the file count without it', { file })
+    // Operators send it to make other programs reload. At a terminal, it means that the window was closed, and must end the node.
+    if (file !== '' && ![0, 1, 2].some(isatty)) process.on('SIGHUP', onHangUp)
     return async () => {
+      process.off('SIGHUP', onHangUp)
       clearInterval(timer)
       await checking
     }

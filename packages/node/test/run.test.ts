@@ -47,7 +47,7 @@ describe('a node as a process', () => {
     })
   }
 
-  test('it gains and loses alert receivers with its settings file', async () => {
+  test('it gains and loses alert receivers with its settings file, and survives SIGHUP', async () => {
     const config = `${newFolder()}.toml`
     mkdirSync(dirname(config), { recursive: true })
     writeFileSync(config, '')
@@ -58,6 +58,7 @@ describe('a node as a process', () => {
       ['', 0],
     ]) {
       writeFileSync(config, `[alerts]\n${text}`)
+      if (count === 0) child.kill('SIGHUP')
       await until(
         `${count} receivers`,
         async () => (await readJson(`${url}/v1/alerts`)).receivers.length === count || undefined,

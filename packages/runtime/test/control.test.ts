@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { auditKey, CLUSTER_KEY_HOLDER, nextLink, putLink, StoreError } from '@rollcall/core'
-import { formatPolicySettings, OPEN_SETTINGS, ok, RULE_LIMITS, signDecision } from '@rollcall/protocol'
+import { formatPolicySettings, ok, parsePolicySettings, RULE_LIMITS, signDecision } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
 import { withCluster } from './support/cluster.ts'
@@ -11,7 +11,7 @@ const CONTEXT = { requestId: 'test', address: '', caller: CLUSTER_KEY_HOLDER }
 const DISABLE = { kind: 'disable', team: 'payments', service: '', item: '', isOfAdmin: true, isOn: true }
 const disabling = (subject) => () => ok({ drafts: [DISABLE], deeds: [{ action: 'disable', subject }] })
 const applyAt = (node) => {
-  const policy = { replaces: [], text: formatPolicySettings(OPEN_SETTINGS) }
+  const policy = { replaces: [], text: formatPolicySettings(parsePolicySettings('{"access":{"read":"token"}}')) }
   return node.registry.cluster.decide(
     signDecision(testClusterSigner, { kind: 'policy', subjects: [], policy, issuedAtMs: Math.floor(node.nowMs()) }),
   )
@@ -45,7 +45,7 @@ test('P9: a ready node that hears of a policy and cannot fetch it is closed unti
     )
     await cluster.until(applyAt(first))
     await cluster.pass(2_000)
-    assert.equal(registry.cluster.policy.certainty, 'unsure')
+    assert.deepEqual([registry.cluster.policy.certainty, registry.cluster.view().warnings], ['unsure', []])
     t.mock.restoreAll()
     await cluster.pass(6_000)
     assert.equal(registry.cluster.policy.certainty, 'sure')

@@ -3,10 +3,12 @@ import type { AdminRulesJson, WantedRulesJson } from '@rollcall/answers'
 import { type Deed, inParts, plainName, type Registry } from '@rollcall/core'
 import {
   compareText,
+  type Failure,
   fail,
   foldHandle,
   handleProblem,
   LIMITS,
+  nearestName,
   ok,
   parseEntityId,
   quoteText,
@@ -43,11 +45,35 @@ export const planFile = (
     plans.set(title, plan)
   }
   const listed = new Set(teams)
-  for (const [title, scope] of scopesOfAdmins(registry))
-    if (listed.has(scope.team) && !plans.has(title))
-      plans.set(title, new ServicePlan(registry, scope, undefined, prune))
-  const all = [...plans.values()]
-  return registry.rules.excessOf(all.flatMap(({ drafts }) => drafts)) ?? ok(all)
+  const leftOut = [...scopesOfAdmins(registry)].flatMap(([title, scope]) =>
+    listed.has(scope.team) && !plans.has(title) ? new ServicePlan(registry, scope, undefined, prune) : [],
+  )
+  const all = [...plans.values(), ...leftOut]
+  return typoIn(registry, services, leftOut) ?? registry.rules.excessOf(all.flatMap(({ drafts }) => drafts)) ?? ok(all)
+}
+
+/** A mistyped name would move the rules of a registered service to one that does not exist, and so open the first. */
+const typoIn = (
+  registry: Registry,
+  services: readonly AdminRulesJson[],
+  leftOut: readonly ServicePlan[],
+): Failure | undefined => {
+  const losing = leftOut.flatMap(({ scope, differences }) =>
+    differences.some(({ change }) => change !== 'keep') && serviceIn(registry, scope) ? scope : [],
+  )
+  for (const { service } of losing.length === 0 ? [] : services) {
+    const scope = scopeNamed(registry, service)
+    const names = losing.flatMap((one) => (one.team === scope.team ? one.service : []))
+    const near = nearestName(scope.service, names)
+    if (near === undefined || serviceIn(registry, scope) || registry.rules.of(scope).some(({ isOn }) => isOn)) continue
+    const meant = `${scope.team}/${near}`
+    return fail(
+      'validation_failed',
+      `no service has the name ${titleOfTarget(scope)}, and the file leaves out the rules of ${meant}; correct the name, or add an empty [services."${meant}"] if that service should lose its rules`,
+      { service },
+    )
+  }
+  return undefined
 }
 
 /** A name means what it means in `rollcall service allow`. That of a team which does not exist yet stands for itself. */

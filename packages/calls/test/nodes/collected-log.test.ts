@@ -155,6 +155,7 @@ test('the summary shows the slow replica, and the services that nobody has calle
     complete: true,
   })
   assert.equal((await read('caller=desk-2', '/summary')).uncalled, undefined)
+  assert.equal((await command('audit log --summary')).stderr, '')
   assert.match(
     (await command('audit log --calls --summary')).stdout,
     /pair .* \d+ ms.*no calls since .*\n {2}payments\/idle$/s,

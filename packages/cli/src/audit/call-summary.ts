@@ -7,7 +7,7 @@ const GROUPS_MAX = 200
 
 export const summaryLines = ({ services, instances = [], uncalled, complete }: CallSummaryJson): readonly string[] => [
   ...section(
-    ['SERVICE', 'CALLS', 'FAILED'],
+    ['SERVICE', 'CALLS', 'FAILED OR REFUSED'],
     services.map(({ service, calls, failed }) => [service, `${calls}`, `${failed}`]),
   ),
   ...section(

@@ -52,7 +52,7 @@ export const auditLog = (command: Command) => {
     const { service, since, limit, caller, requestId } = options
     await clusterKeyIfAny(context, options)
     const query = {
-      limit: String(limit),
+      ...(!options.summary && { limit: String(limit) }),
       ...(service !== undefined && { service }),
       ...(caller !== undefined && { caller }),
       ...(requestId !== undefined && { request_id: requestId }),

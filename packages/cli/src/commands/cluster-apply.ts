@@ -14,7 +14,7 @@ export const clusterApply = (command: Command) => {
     .argument('<file>', 'policy file (TOML), or - for standard input')
     .option('--check', 'change nothing, and exit with 1 if the cluster differs from the file')
     .option('--prune', 'also remove the teams and rules that the file leaves out')
-    .option('--yes', 'do not ask at a terminal, and agree to changes that widen access')
+    .option('--yes', 'do not ask at a terminal, and agree to changes that widen access or cannot be undone')
     .option('--strict', 'fail unless a majority of the full nodes has the policy')
   return async (context: Context, path: string, options: ApplyOptions): Promise<number> =>
     (await import('../policy/apply.ts')).applyPolicy(context, path, options)

@@ -1,4 +1,5 @@
 /** Shows how a cluster differs from its policy file, asks, and changes it. */
+import { isDeepStrictEqual } from 'node:util'
 import type { PolicyDifferenceJson } from '@rollcall/answers'
 import { revealed } from '@rollcall/protocol'
 import { clusterKey } from '../credentials/cluster-key.ts'
@@ -15,12 +16,6 @@ import { readPolicyFile } from './read-file.ts'
 export type ApplyOptions = Application['options'] & ConfirmOptions & StrictOptions & { readonly check?: true }
 
 const SIGNS = { add: '+', remove: '-', extra: '?', keep: '=' } as const
-const REMARKS = {
-  add: '',
-  remove: '',
-  extra: 'not in the file; --prune removes it',
-  keep: 'set by a command, so it stays',
-} as const
 const WARNINGS_MAX = 20
 
 /** Returns the exit code. */
@@ -58,7 +53,10 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
     })
   await clusterKey(context, options)
   const carryOut = await context.progress('checking', prepare(context, { file, cluster, plan, options }))
-  await agree(context, options, changes)
+  await agree(context, options, changes, async () => {
+    const now = await planFor(file, await readCluster(context, options, true), options.prune === true)
+    return isDeepStrictEqual(now.differences, differences)
+  })
   const spread = await context.progress('applying', carryOut())
   const [made, left] = [counted(changes.length, 'change'), drift.length - changes.length]
   const human = [
@@ -69,26 +67,49 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
   return reportRestriction(context, options, { json: { ...json, applied: true }, quiet: [], human, spread })
 }
 
+const riskOf = ({ text, widens, irreversible }: PolicyDifferenceJson): string | undefined => {
+  if (irreversible) return 'cannot be undone'
+  if (!widens) return undefined
+  return text.startsWith('log.') ? 'logs less' : 'widens access'
+}
+
+const whyItStays = ({ change, text }: PolicyDifferenceJson): string | undefined => {
+  if (change === 'extra') return 'not in the file; --prune removes it'
+  if (change !== 'keep') return undefined
+  return text.startsWith('approval.') ? 'stays until the file says required = false' : 'set by a command, so it stays'
+}
+
 const show = (context: Context, differences: readonly PolicyDifferenceJson[], warnings: readonly string[]): void => {
-  for (const { change, text, widens } of context.json || context.quiet ? [] : differences) {
-    const remark = widens ? context.style.red(text.startsWith('log.') ? 'logs less' : 'widens access') : REMARKS[change]
-    context.line(`${SIGNS[change]} ${revealed(text)}${remark && `  [${remark}]`}`)
+  for (const one of context.json || context.quiet ? [] : differences) {
+    const risk = riskOf(one)
+    const remark = risk ? context.style.red(risk) : whyItStays(one)
+    context.line(`${SIGNS[one.change]} ${revealed(one.text)}${remark ? `  [${remark}]` : ''}`)
   }
   for (const warning of warnings.slice(0, WARNINGS_MAX)) context.warn(warning)
   if (warnings.length > WARNINGS_MAX) context.warn(`and ${warnings.length - WARNINGS_MAX} more, which --json shows`)
 }
 
-/** @throws CommandError unless the user agrees. A script agrees to restrictions by itself. */
+/**
+ * A script agrees by itself to the restrictions that it can take back.
+ * @param isCurrent tells whether the difference is still the one that was shown.
+ * @throws CommandError unless the user agrees.
+ */
 const agree = async (
   context: Context,
   options: ConfirmOptions,
   changes: readonly PolicyDifferenceJson[],
+  isCurrent: () => Promise<boolean>,
 ): Promise<void> => {
-  const [first] = changes.filter(({ widens }) => widens)
+  const risky = changes.find(({ irreversible }) => irreversible) ?? changes.find(riskOf)
+  const risk = risky && `"${SIGNS[risky.change]} ${revealed(risky.text)}" ${riskOf(risky)}`
   if (options.yes) return
-  if (canAsk(context))
-    return confirm(context, options, `this applies to all nodes${first ? ', and widens access' : ''}`)
-  if (first === undefined) return
-  const message = `nothing was changed, because the file widens access or logs less, as in "${SIGNS[first.change]} ${first.text}"; pass --yes to agree`
-  throw new CommandError({ code: 'cancelled', exit: EXIT.failed, message })
+  if (!canAsk(context)) {
+    if (risk !== undefined) throw cancelled(`${risk}; pass --yes to agree`)
+    return
+  }
+  await confirm(context, options, `this applies to all nodes${risk ? `, and ${risk}` : ''}`)
+  if (!(await isCurrent())) throw cancelled('the cluster has changed meanwhile; repeat the command to see how')
 }
+
+const cancelled = (reason: string): CommandError =>
+  new CommandError({ code: 'cancelled', exit: EXIT.failed, message: `nothing was changed, because ${reason}` })

@@ -50,6 +50,7 @@ export const planFor = async (file: PolicyFile, cluster: PresentCluster, prune: 
           change: prune ? 'remove' : 'extra',
           text: `team ${name}, with ${counted(entities, 'instance')} and ${counted(tokens, 'token')}`,
           widens: false,
+          ...(prune && entities + tokens > 0 && { irreversible: true }),
         }),
       ),
       ...rules.differences,

@@ -65,6 +65,10 @@ export class PolicyReader {
   #settings(sections: readonly Entry[]): PolicySettings {
     const given = new Map<string, unknown>()
     for (const section of sections) {
+      if (typeof section.value !== 'object' && !SECTIONS.includes(section.name)) {
+        this.#refuse(section, `${quoteText(section.name)} needs the name of its section above it, such as [access]`)
+        continue
+      }
       const [entries, meant] = [
         this.#entries(section, lowered),
         SECTIONS.includes(section.name) ? '' : suggestion(section.name, SECTIONS),

@@ -1,8 +1,8 @@
 /** Context of a command: streams, global options, registry and key. */
 import { join } from 'node:path'
-import { type ClientOptions, proxiedFetch, RollcallClient, Team } from '@rollcall/client'
+import { type ClientOptions, RollcallClient, Team } from '@rollcall/client'
 import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
-import { OPERATOR_PROOF_HEADER, type Signer, signOperatorProof } from '@rollcall/protocol'
+import type { Signer } from '@rollcall/protocol'
 import { latestTokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { Login } from '../login/login.ts'
@@ -10,6 +10,7 @@ import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
 import { type Style, styleFor } from '../output/style.ts'
 import { terminalJson, terminalLine, withoutPasswords } from '../output/terminal.ts'
+import { provingFetch } from '../remote/proving-fetch.ts'
 import { type ChosenRegistries, chooseRegistries, type RegistryOptions } from '../remote/registry.ts'
 import { LocalError, UsageError } from './failure.ts'
 
@@ -107,14 +108,7 @@ export class Context {
 
   /** Adds a proof of the cluster key to the requests of all later clients. */
   prove(key: Signer): void {
-    this.#proof = {
-      fetch: (url, init) => {
-        const headers = new Headers(init.headers)
-        const request = { method: init.method ?? 'GET', url: new URL(url).href, body: String(init.body ?? '') }
-        headers.set(OPERATOR_PROOF_HEADER, signOperatorProof(key, request, this.nowMs()))
-        return proxiedFetch(url, { ...init, headers })
-      },
-    }
+    this.#proof = { fetch: provingFetch(key, () => this.nowMs()) }
   }
 
   get hasTokenOption(): boolean {

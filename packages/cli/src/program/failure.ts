@@ -91,6 +91,8 @@ const hintOnUrl = ({ code, http, registry = '' }: RollcallError): string =>
 /** Returns advice where that of the error code would mislead. */
 const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): string | undefined => {
   if (isUnknownRoute(error)) return UPGRADE
+  if (error.details?.foreign_key === true)
+    return 'Check --registry, and that --data names the folder with its cluster.key.'
   if (error.code === 'unauthenticated') return loginRemedy
   if (error.details?.mode === 'edge') return 'Name one with --registry.'
   if (error.details?.scope !== 'admin') return undefined

@@ -92,7 +92,7 @@ export const warnOfUnanswered = (context: Context, nodes: readonly LoggedNode[])
 }
 
 export const gapOfChanges = ({ name, gone_at: at }: JsonObject): string =>
-  `${name} left the cluster at ${at} with its audit log, so who registered or changed services there is missing, and so are all its records from before version 0.5`
+  `${name} left the cluster at ${at} with its audit log, so who registered or changed services there is missing, as is anything that it logged before an upgrade to 0.5`
 
 export const gapOfCalls = ({ name, gone_at: at }: JsonObject): string =>
   `${name} left the cluster at ${at}, and the calls that entered there are missing for good`

@@ -2,6 +2,7 @@
 import {
   type AuditLink,
   CHANGE_KIND,
+  type Change,
   type ChangeFilter,
   type ChangeList,
   type Clock,
@@ -176,13 +177,22 @@ export class ChangeLog {
     return link.value.fact.atMs > Math.max(sinceMs, createdAtMs ?? 0)
   }
 
-  #matches({ change, fact }: AuditLink, { team, name, registeredBy }: ChangeFilter): boolean {
+  #matches(link: AuditLink, { team, name, registeredBy }: ChangeFilter): boolean {
+    const [change, { fact }] = [link.change && this.#withTeam(link.change, team), link]
     if (change === undefined || (team !== undefined && change.team !== team)) return false
     // The removal of a team ends each of its services.
     const isOfWholeTeam = team !== undefined && change.name === team
     if (name !== undefined && !isOfWholeTeam && !isSameName(change.name ?? '', name)) return false
     if (registeredBy === undefined) return true
     return change.actor.subject === registeredBy && keepsRegistered(this.#init.state, change, fact.changedAtMs)
+  }
+
+  /** A policy file sets the rules of a new team before the team exists, so their records have TEAM/NAME and no id. */
+  #withTeam(change: Change, team: ChangeFilter['team']): Change {
+    const handle = team && change.action === 'apply_rules' && this.#init.state.decisions.teams.get(team)?.name
+    return handle && change.team === undefined && change.name?.startsWith(`${handle}/`)
+      ? { ...change, team, name: change.name.slice(handle.length + 1) }
+      : change
   }
 
   #pause(ms: number): Promise<void> {

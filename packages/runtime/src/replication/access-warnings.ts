@@ -9,6 +9,8 @@ const OPEN_READING = { action: 'read', setting: 'access.read = "token"' } as con
 const OPEN_REGISTRATION = { action: 'register', setting: 'the registration.policy of the other nodes' } as const
 
 export const accessWarnings = (state: RegistryState, nameOf: NameOf): readonly ClusterWarning[] => {
+  // This node is closed until it has fetched the policy of its peers, whatever its own settings say.
+  if (state.policy.applied.length === 0 && state.members.reporting().some(({ report }) => report.hasPolicy)) return []
   const weaker = weakerAccess(state, nameOf)
   if (state.policy.applied.length > 0)
     return [...weaker, ...concurrentPolicies(state), ...ignoredSettings(state, nameOf)]
