@@ -36,13 +36,13 @@ before(async () => {
 })
 after(() => Promise.all([cluster.clear(), deadEnd.close()]))
 
-test('A1: a chain without links is ok if the peers remember none', async () => {
+test('A1: the chain of a new node has only the admissions of its peers, and is ok', async () => {
   // A node can know a peer by gossip before it is connected to it.
   const { value } = await until(30_000, 'both witnesses', async () => {
     const report = await a.registry.audit.verify()
     return report.witnesses.length === 2 && report
   })
-  assert.deepEqual([value.result, value.length], ['ok', 0])
+  assert.deepEqual([value.result, value.length], ['ok', 2])
 })
 
 test('A1: without a witness, the command names each node that it could not ask, and the remedy', async () => {

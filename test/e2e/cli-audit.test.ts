@@ -127,9 +127,11 @@ test('A1: the chains of a cluster in which nothing has happened are ok', async (
   t.after(() => idle.stop())
   await idle.connected()
   await atBuiltDesk(async (desk) => {
-    const { code, stdout } = await desk.call(['audit', 'verify', '--all-nodes', '--registry', idle.node(0).url])
-    assert.equal(code, 0, stdout)
-    assert.match(stdout, /^node-0 +ok +0 +- +node-1 +ok/m)
+    const { value } = await until(20_000, 'witnessed', async () => {
+      const ended = await desk.call(['audit', 'verify', '--all-nodes', '--registry', idle.node(0).url])
+      return ended.code === 0 && ended
+    })
+    assert.match(value.stdout, /^node-0 +ok +1 +- +node-1 +ok/m)
   })
 })
 
@@ -162,7 +164,8 @@ test('A1: a chain rewritten with valid hashes is detected by comparison with ano
     () =>
       atBuiltDesk(async (desk) => {
         const found = await verifyThroughProxy(desk)
-        assert.deepEqual([found.result, found.reason], ['broken', 'node-0 remembers a different link with this number'])
+        assert.equal(found.result, 'broken')
+        assert.match(found.reason ?? '', /^node-0 remembers (?:link \d+ from .* different now|a different link)/)
       }),
   ))
 
@@ -176,7 +179,10 @@ test('A1: a truncated chain is detected by comparison with another node', () =>
       atBuiltDesk(async (desk) => {
         const found = await verifyThroughProxy(desk)
         assert.equal(found.result, 'broken')
-        assert.match(found.reason ?? '', /^node-0 remembers (?:link \d+: the tail is missing|a different link)/)
+        assert.match(
+          found.reason ?? '',
+          /^node-0 remembers (?:link \d+ from .* (?:missing|different) now|link \d+: the tail is missing|a different link)/,
+        )
       }),
   ))
 

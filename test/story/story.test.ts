@@ -513,7 +513,7 @@ test('the story', async (t) => {
         desk.path('policy.toml'),
         `${exported.replace('policy = "open"', 'policy = "token"')}\n[teams.billing]\n`,
       )
-      await cluster.connected()
+      await until(60_000, 'a whole cluster', async () => (await nodes[0].ask('/v1/cluster')).healthy)
       assert.match(
         await operator('cluster', 'apply', desk.path('policy.toml')),
         /^\+ registration.policy = "token"\n\+ team billing\n/,

@@ -383,6 +383,8 @@ class NodeRuntime implements Runtime {
     this.#tools.observe(effects)
     this.#rules.observe()
     if (this.#policy.current.log.audit) for (const link of effects.links) this.#init.printLink?.(link)
+    // A new cluster would fail `audit verify` until the next status, because no peer knows a head of this chain yet.
+    if (effects.links[0]?.number === 1 && effects.links[0].change?.action === 'admit') this.#peers.board.publish()
     for (const notice of effects.notices) {
       this.#observer.notice(notice)
       // After a shorter stall, missed gossip is still in the socket buffers.

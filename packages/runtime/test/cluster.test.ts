@@ -280,8 +280,9 @@ test('G1a: a record that is longer than other messages is gossiped at once', asy
 test('Audit that only says yes, A1: an intact chain with witnesses is ok; a changed link and a missing last link are reported', async () => {
   await withCluster(2, async (cluster) => {
     const [a, b] = [cluster.node(0), cluster.node(1)]
-    assert.equal((await cluster.until(a.registry.audit.verify())).length, 0)
-    for (let i = 0; i < 5; i++) await a.register(new Agent(i))
+    // The first link is about the other member.
+    assert.equal((await cluster.until(a.registry.audit.verify())).length, 1)
+    for (let i = 1; i < 5; i++) await a.register(new Agent(i))
     await cluster.pass(6_000)
     const whole = await cluster.until(a.registry.audit.verify())
     assert.deepEqual(whole, { result: 'ok', length: 5, oldest: 1, witnesses: [b.id] })

@@ -96,6 +96,12 @@ test('A3: beyond their limit, new records replace the oldest, and the chain of a
     )
   }))
 
+test('A1: the chains of a new cluster have witnesses before the next periodic status', () =>
+  withCluster(2, async (cluster) => {
+    await cluster.pass(200)
+    for (const { registry } of cluster.nodes) assert.equal((await cluster.until(registry.audit.verify())).result, 'ok')
+  }))
+
 test('A1b: a running node cannot rewrite a link that is an hour old, even if its chain never gets shorter', () =>
   withCluster(2, async (cluster) => {
     const node = cluster.node(0)

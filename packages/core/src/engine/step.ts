@@ -116,8 +116,10 @@ const receiveStatus = (context: StepContext, event: Input<'status'>): void => {
   const isFirst = before?.name === undefined
   if (before !== undefined && state.members.isNewer(origin, status)) keepHead(context, before, status)
   changeMember(context, origin, () => state.members.receiveStatus(origin, status, { monotonicMs, isConnected }))
-  if (isFirst && state.members.get(origin) !== undefined)
-    context.copy(admissionOf(origin, status.name), event.certifiedAtMs)
+  if (!isFirst || state.isEdge() || state.members.get(origin) === undefined) return
+  context.copy(admissionOf(origin, status.name), event.certifiedAtMs)
+  // A node announces only the links that are on its disk.
+  context.durable = true
 }
 
 const receiveReport = (context: StepContext, { peer, report }: Input<'report'>): void => {

@@ -90,7 +90,8 @@ const checkAnswers = ({ events, effects }: StepTaken): void => {
   )
   const promised = effects.answers.some((answer) => answer.kind === 'operation' && answer.result.ok)
   const flushed = events.some(({ type }) => type === 'flush' || type === 'decision')
-  assert.equal(effects.durable, promised || flushed, 'durable only after a successful operation or a flush')
+  const admitted = effects.links.some(({ change }) => change?.action === 'admit')
+  assert.equal(effects.durable, promised || flushed || admitted, 'durable only if somebody relies on it')
 }
 
 const checkTransitions = ({ state, effects, shownBefore }: StepTaken): void => {
