@@ -131,7 +131,7 @@ test('Q5: a changed tool is neither shown nor called, while the others go on, un
   )
   assert.match(
     (await command('audit log --service changed')).stdout,
-    /root \(token \w+\) approved definitions of payments\/changed \(delete_account \w{8}\)/,
+    /root \(token \w+\) approved definitions of payments\/changed \(version \w{12}: delete_account\)/,
   )
 })
 

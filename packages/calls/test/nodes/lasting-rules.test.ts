@@ -29,7 +29,7 @@ test('a service that has too many rules takes no more, but an admin can still di
     return post(a, '/v1/rules', payments, { action: 'add_watchers', target: 'payments/full', names })
   }
   for (let from = 0; from < 999; from += 100) assert.match(await add(from, Math.min(100, 999 - from)), /only_watchers/)
-  assert.match(await add(999, 1), /the service would have more than 1000 rules/)
+  assert.match(await add(999, 1), /the service payments\/full would have more than 1000 rules/)
   await done('service disable payments/full')
 })
 
