@@ -194,9 +194,9 @@ test('A1: a head with an invalid signature is ignored', async () => {
     ...node,
     audit: { ...Reflect.get(node, 'audit'), number: 999_999 },
   }))
-  const proxy = await ReverseProxy.before(url, {
-    overrides: (path) => (path === '/v1/cluster' ? { ...view, nodes } : undefined),
-  })
+  const kept = nodes.map(({ audit }) => ({ ...audit, seen_at: new Date().toISOString() }))
+  const answers = { '/v1/cluster': { ...view, nodes }, '/v1/audit/heads': { heads: kept } }
+  const proxy = await ReverseProxy.before(url, { overrides: (path) => answers[path.split('?')[0]] })
   try {
     await atBuiltDesk(async (desk) => {
       const found = await report(desk, 1, '--node', cluster.node(0).url, '--node', proxy.url)
