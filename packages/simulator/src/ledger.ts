@@ -24,6 +24,8 @@ export interface Acknowledged {
   readonly storedOn: Set<SimNode>
   /** True if the operation may be lost: all disks that stored it were replaced, or its time was ahead of all correct clocks. */
   isExempt: boolean
+  /** The clock of its node was behind by more than the skew. */
+  readonly hadSlowClock: boolean
 }
 
 /** Request of an owner to a node. */
@@ -61,10 +63,12 @@ export class Ledger implements Watcher {
     this.requests.push({ id, operation, atMs: this.#world.nowMs() })
   }
 
-  acknowledged(operation: Omit<Acknowledged, 'atMs' | 'storedOn' | 'isExempt'>): void {
+  acknowledged(operation: Omit<Acknowledged, 'atMs' | 'storedOn' | 'isExempt' | 'hadSlowClock'>): void {
     // A node with a wrong clock assigned this time. The operation is removed once the clock is correct (M6).
     const isExempt = newestOperationMs(operation.entry) > this.#world.trueMs() + this.#world.settings.skewMs
-    const full = { ...operation, atMs: this.#world.nowMs(), storedOn: new Set([operation.node]), isExempt }
+    const hadSlowClock = operation.node.machine.wallMs() < this.#world.trueMs() - this.#world.settings.skewMs
+    const storedOn = new Set([operation.node])
+    const full = { ...operation, atMs: this.#world.nowMs(), storedOn, isExempt, hadSlowClock }
     this.#operations.set(operation.id, [...(this.#operations.get(operation.id) ?? []), full])
   }
 

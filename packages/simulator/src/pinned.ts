@@ -61,4 +61,6 @@ export const PINNED: readonly Pinned[] = [
   },
   { seed: '8621017', found: 'the node with the connection never learned of a false report (U3a)' },
   { seed: '6997227', found: 'the beat of a slow clock seemed to be from before the restart of its node (U5)' },
+  { seed: '1354250', found: 'the checker expected true time from a node whose clock was 55 minutes behind (M4)' },
+  { seed: '8397773', found: 'the checker expected the entries of a disk that was erased before the sync (S4b)' },
 ]

@@ -43,6 +43,8 @@ class NoLostWrites implements Checker {
     // An update applies to the registration known to its node.
     if (!/^(de)?register/.test(later.kind)) return
     if (earlier === undefined || later.submittedMs - earlier.atMs <= 2 * this.#world.settings.skewMs) return
+    // The node dates it, and may have removed the earlier one as being from the future (M4, C7a).
+    if (later.hadSlowClock) return
     // A deregistration by the developer applies only to the registration known to its node (T1).
     if (earlier.isExempt || later.isExempt || later.by === 'developer' || isAfter(later, earlier)) return
     this.#fail(later, `is ordered before an earlier ${earlier.kind}`)

@@ -13,6 +13,8 @@ interface Source {
   readonly peer: SimNode
   readonly atMs: number
   readonly entries: readonly Entry[]
+  /** The disk with these entries was replaced, so waiting longer would not bring them (S4b). */
+  isLost?: true
 }
 
 /** A process that is not ready yet. */
@@ -55,7 +57,10 @@ class TrueReadiness implements Checker {
 
   diskReplaced(node: SimNode): void {
     this.#elders.delete(node)
-    for (const { elders } of this.#waiting.values()) elders.delete(node)
+    for (const { elders, sources } of this.#waiting.values()) {
+      elders.delete(node)
+      for (const source of sources) if (source.peer === node) source.isLost = true
+    }
   }
 
   linked(node: SimNode, id: NodeId, isOpen: boolean): void {
@@ -112,7 +117,8 @@ class TrueReadiness implements Checker {
   }
 
   /** After 10 s, a restarted node waits only for peers whose sync no fault disturbed. */
-  #mustWait(node: SimNode, { isNew, startedMs }: Waiting, { peer, atMs }: Source): boolean {
+  #mustWait(node: SimNode, { isNew, startedMs }: Waiting, { peer, atMs, isLost }: Source): boolean {
+    if (isLost) return false
     const { paths, plan } = this.#world
     const nowMs = this.#world.nowMs()
     if (isNew || nowMs - startedMs < ALONE_MS) return true
