@@ -379,15 +379,25 @@ test('the nodes view lists an agent that is missing on a node that is full', { s
   await page.context().close()
 })
 
-test('a node that cannot reach its cluster shows the reason without errors', { skip }, async () => {
+test('a node that cannot reach its cluster shows the reason, although it opens no stream', { skip }, async (t) => {
   const lonely = await cluster.add({ join: ['/ip4/127.0.0.1/tcp/1/ws'] })
   errors.length = 0
   const page = await openPage('/')
+  t.after(() => page.context().close())
   await page.goto(lonely.url)
   await headline(page, 'This node is joining its cluster.')
   await page.getByText(/^cannot reach \/ip4\/127\.0\.0\.1\/tcp\/1\/ws: .*ECONNREFUSED/).waitFor()
-  assert.deepEqual(errors, [])
-  await page.context().close()
+  assert.deepEqual(
+    errors.filter((text) => !/503.*\/v1\/events/.test(text)),
+    [],
+  )
+
+  // A node that knows of a policy refuses single requests too.
+  const json = { error: 'node_not_ready', message: 'this node has not yet synced with the cluster' }
+  await page.route('**/v1/cluster', (route) => route.fulfill({ status: 503, json }))
+  await page.getByText(json.message, { exact: true }).waitFor()
+  await page.route('**/v1/cluster', (route) => route.fulfill({ status: 503, body: 'no server is available' }))
+  await headline(page, 'This node does not answer.')
 })
 
 test('agents that newer ones push off the first page stay in the list', { skip }, async () => {

@@ -11,6 +11,8 @@ export interface StreamInit {
   /** `before` is the cursor of the event before this one. */
   onEvent(type: string, data: string, before: string | undefined): void
   onConnection?(isOpen: boolean): void
+  /** Takes the place of `onConnection` when the answer is 503, which a node gives until it has synced. */
+  onUnavailable?(): void
 }
 
 const RETRY_MS = 3_000
@@ -18,7 +20,8 @@ const RETRY_MS = 3_000
 const SILENCE_MS = 15_000
 
 /** Follows the events, and continues after the last one when a connection ends. Returns a function that stops it. */
-export const followEvents = ({ since, hasCluster = false, onEvent, onConnection }: StreamInit): (() => void) => {
+export const followEvents = (init: StreamInit): (() => void) => {
+  const { since, hasCluster = false, onEvent, onConnection, onUnavailable } = init
   let cursor = since
   let connection: AbortController | undefined
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -34,22 +37,23 @@ export const followEvents = ({ since, hasCluster = false, onEvent, onConnection 
       void connect()
     }, SILENCE_MS)
   }
-  const read = async (signal: AbortSignal): Promise<void> => {
+  const read = async (signal: AbortSignal): Promise<'unavailable' | undefined> => {
     const query = new URLSearchParams({ ...(hasCluster && { cluster: 'true' }), ...(cursor && { since: cursor }) })
-    const init = { signal, cache: 'no-store', headers: { accept: 'text/event-stream' } } as const
-    const { ok, body } = await fetchAsUser(`${PREFIX}/v1/events?${query}`, init)
-    if (!ok || body === null) return
+    const request = { signal, cache: 'no-store', headers: { accept: 'text/event-stream' } } as const
+    const { ok, status, body } = await fetchAsUser(`${PREFIX}/v1/events?${query}`, request)
+    if (!ok || body === null) return status === 503 ? 'unavailable' : undefined
     onConnection?.(true)
     const [reader, parser] = [body.pipeThrough(new TextDecoderStream()).getReader(), new SseParser()]
     for (let part = await reader.read(); !part.done && !signal.aborted; part = await reader.read()) {
       expectMore()
       for (const { id, event, data } of parser.push(part.value)) {
-        if (signal.aborted) return
+        if (signal.aborted) return undefined
         onEvent(event, data, cursor)
         cursor = id || cursor
       }
       cursor = parser.lastId || cursor
     }
+    return undefined
   }
   const connect = async (): Promise<void> => {
     close()
@@ -57,10 +61,11 @@ export const followEvents = ({ since, hasCluster = false, onEvent, onConnection 
     const { signal } = connection
     expectMore()
     // A stream that fails is opened again like one that ends.
-    await Promise.allSettled([read(signal)])
+    const [end] = await Promise.allSettled([read(signal)])
     if (signal.aborted) return
     close()
-    onConnection?.(false)
+    if (onUnavailable && end.status === 'fulfilled' && end.value === 'unavailable') onUnavailable()
+    else onConnection?.(false)
     timer = setTimeout(connect, RETRY_MS)
   }
   // The node ends a stream when the token that opened it expires.

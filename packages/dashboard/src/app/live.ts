@@ -2,7 +2,7 @@
 
 import type { EventSchema, Received } from '@rollcall/answers'
 import { useEffect, useState } from 'preact/hooks'
-import { type Cluster, type ClusterNode, type History, request } from './api.ts'
+import { type ApiError, type Cluster, type ClusterNode, type History, request } from './api.ts'
 import { followEvents } from './event-stream.ts'
 
 export interface RegistryEvent extends Omit<Received<typeof EventSchema>, 'home_node'> {
@@ -13,6 +13,8 @@ export interface RegistryEvent extends Omit<Received<typeof EventSchema>, 'home_
 export interface Live {
   readonly isConnected: boolean
   readonly cluster: Cluster | undefined
+  /** Why a node that has not synced yet shows nothing, not even its cluster. */
+  readonly waitsFor?: string | undefined
   /** Newest first. */
   readonly events: readonly RegistryEvent[]
   /** Grows when entities changed, at most every 2 s: lists then load again. */
@@ -73,11 +75,27 @@ const onCluster = (data: string): void => {
   if (Date.now() - reloadedMs > REFRESH_MS && !document.hidden) reloadSoon()
 }
 
+/** A joining node opens no stream, but answers single requests. A 503 can also come from a proxy whose node is down. */
+const askJoiningNode = (): Promise<void> =>
+  request('/v1/cluster', {}, String).then(
+    (data) => {
+      update({ isConnected: true, waitsFor: undefined })
+      onCluster(String(data))
+    },
+    ({ code, message }: ApiError) =>
+      update(
+        code === 'node_not_ready'
+          ? { isConnected: true, cluster: undefined, waitsFor: message }
+          : { isConnected: false },
+      ),
+  )
+
 export const connect = (): void => {
   followEvents({
     hasCluster: true,
+    onUnavailable: askJoiningNode,
     onConnection: (isConnected) => {
-      update({ isConnected })
+      update({ isConnected, waitsFor: undefined })
       if (isConnected) reloadSoon()
     },
     onEvent: (type, data, before) => {

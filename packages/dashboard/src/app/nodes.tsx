@@ -3,7 +3,8 @@ import type { Cluster, ClusterNode } from './api.ts'
 import { Differences } from './differences.tsx'
 import { useLive } from './live.ts'
 import { Audit, Operator } from './operator.tsx'
-import { Unreachable, useNow } from './parts.tsx'
+import { useNow, WithCode } from './parts.tsx'
+import { Pending } from './pending.tsx'
 import { Watchers } from './watchers.tsx'
 import {
   ago,
@@ -21,12 +22,17 @@ export const Nodes = () => {
   const live = useLive()
   const { cluster } = live
   const nowMs = useNow()
-  if (cluster === undefined) return <main>{live.isConnected ? <h1>Loading…</h1> : <Unreachable />}</main>
+  if (cluster === undefined) return <Pending live={live} />
   const { nodes, reasons, warnings, lag_seconds: lagSeconds } = cluster
   return (
     <main class="single">
       <h1 aria-live="polite">{comparisonTitle(cluster)}</h1>
       <div>
+        {warnings.map(({ text }) => (
+          <p key={text} class="problem">
+            <b>Warning:</b> <WithCode text={text} />
+          </p>
+        ))}
         <ul class="reasons">
           {nodes.filter(isUnresponsive).map((node) => (
             <li key={node.node_id}>
@@ -38,7 +44,7 @@ export const Nodes = () => {
               A node that is full takes no further agents. Raise its setting “limits.entities”, or give it more memory.
             </li>
           ) : null}
-          {[...warnings.map(({ text }) => text), ...reasons].map((reason) => (
+          {reasons.map((reason) => (
             <li key={reason}>{reason}</li>
           ))}
         </ul>

@@ -3,7 +3,8 @@
 import type { ServiceList } from './api.ts'
 import { FirstService, Headline, serviceCount, useServices } from './catalog.tsx'
 import { type Live, useLive } from './live.ts'
-import { EventItem, Problem, Section, Unreachable, useNow } from './parts.tsx'
+import { EventItem, Problem, Section, useNow } from './parts.tsx'
+import { Joining, Pending } from './pending.tsx'
 import { Link } from './router.tsx'
 import { ServiceTable } from './service-table.tsx'
 import {
@@ -26,8 +27,7 @@ export const Now = () => {
   // Until the first report of the nodes, this node may be joining. It would reject the request.
   const isWaiting = cluster === undefined || isJoining(cluster)
   const { value: list, error } = useServices(isWaiting ? undefined : 'sort=worst&idle=false&limit=12', nowMs)
-  if (cluster === undefined || (!isWaiting && list === undefined && error === undefined))
-    return <main>{live.isConnected ? <h1>Loading…</h1> : <Unreachable />}</main>
+  if (cluster === undefined || (!isWaiting && list === undefined && error === undefined)) return <Pending live={live} />
   return (
     <main class="tight">
       {isWaiting ? <h1>{JOINING}</h1> : <Headline list={list} cluster={cluster} />}
@@ -79,18 +79,6 @@ const NotCallable = ({ nowMs }: { nowMs: number }) => {
     </Section>
   )
 }
-
-const Joining = ({ reasons }: { reasons: readonly string[] }) => (
-  <Section title="What it waits for">
-    <p>Services appear here as soon as this node has received them from another one. This takes a few seconds.</p>
-    <ul class="reasons">
-      {reasons.map((reason) => (
-        <li key={reason}>{reason}</li>
-      ))}
-    </ul>
-    <p>If it takes longer, check that the other nodes run and that the addresses after “--join” are right.</p>
-  </Section>
-)
 
 const LostNodes = ({ live: { cluster }, nowMs }: { live: Live; nowMs: number }) => {
   const lost = cluster?.nodes.filter(isUnresponsive) ?? []

@@ -20,7 +20,8 @@ export const Audit = ({ cluster }: { cluster: Cluster }) => {
   return (
     <Section title="Audit log">
       <p class="quiet">
-        Each node links every change to the one before by a hash. The other nodes remember the newest link.
+        Each node links every change to the one before by a hash. The other nodes keep some of those hashes, so a
+        rewrite shows.
       </p>
       <button type="button" disabled={isRunning} onClick={() => run(verify)}>
         Verify the log of this node

@@ -130,15 +130,6 @@ export const Problem = ({ error }: { error: ApiError }) => {
   )
 }
 
-export const Unreachable = () => (
-  <>
-    <h1 class="gone">This node does not answer.</h1>
-    <div>
-      <p>The page connects again by itself. Check that the node runs, or open the same page on another node.</p>
-    </div>
-  </>
-)
-
 /** Browsers offer the clipboard only over HTTPS and on this machine. Elsewhere a click selects the text. */
 const canCopy = navigator.clipboard !== undefined
 
