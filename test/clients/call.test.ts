@@ -21,6 +21,7 @@ import {
 import { nodeWebSocket, startInstance } from '@rollcall/client/node'
 import { mintToken } from '@rollcall/node'
 import { expose, RELAY } from '../../packages/calls/test/nodes/relay/support/exposed.ts'
+import { byHand } from '../../packages/calls/test/nodes/support/by-hand.mjs'
 import { runCommand } from '../../packages/cli/src/program/main.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { detectedFields } from '../../packages/watcher/src/probes/fields.ts'
@@ -230,6 +231,28 @@ test('a tool call whose answer breaks or ends early is reported, and not repeate
     await assertFails(ended, 5, /call_interrupted: .*may have run/)
     assert.equal(seen.runs, 1)
   }
+})
+
+test('a call reaches a server that sends the GET for its stream to a page, and whose empty result has no list', async (t) => {
+  const answer = byHand({}, () => undefined)
+  let redirected = Promise.resolve()
+  let onRedirected = () => undefined
+  const server = await serve({
+    '/docs': (_, response) => response.end('<h1>Tides</h1>'),
+    '/mcp': async (request, response) => {
+      if (request.method === 'GET') return response.writeHead(302, { location: '/docs' }).end(onRedirected)
+      const body = await text(request)
+      if (body.includes('tools/list')) await redirected
+      const line = (body && (await answer(body)))?.replace(/"content":\[\]/, '"content":null')
+      response.writeHead(line ? 200 : 202, { 'content-type': 'application/json', 'mcp-session-id': '1' }).end(line)
+    },
+  })
+  t.after(server.close)
+  await listMcp('written-in-go', `${server.url}/mcp`)
+  redirected = new Promise((resolve) => (onRedirected = resolve))
+  const { code, stdout, stderr } = await call('written-in-go', 'mirror', '--json')
+  assert.equal(code, 0, stderr)
+  assert.deepEqual(JSON.parse(stdout).content, [])
 })
 
 test('tools of older servers are called, and their sessions ended', {

@@ -3,8 +3,12 @@
  * late, rejected requests that were applied, and restarts of the whole cluster. A second cluster only sends heartbeats.
  */
 import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { HEARTBEAT_BACKOFF } from '@rollcall/client'
+import { mintToken } from '@rollcall/node'
 import { FailoverAgent } from './support/beating.ts'
 import { areEqual } from './support/cluster-view.ts'
 import { DelayProxy } from './support/delay-proxy.ts'
@@ -117,51 +121,60 @@ const openWithoutPongs = async (url: string, agent: ZyndAgent): Promise<NativeSe
   return session
 }
 
-test('Liveness that lies: any frame keeps a socket open, but only valid beats keep an entity active and update its last heartbeat', async () => {
-  await withCluster(2, BRISK, async ({ nodes }, witness) => {
-    const [a] = nodes
-    assert.ok(a)
-    const [lives, chats, mute] = await registered(nodes, 'signs', 3)
-    assert.ok(lives && chats && mute)
-    const living = beats(lives, [a.url])
-    const [talk, silence] = [await NativeSession.open(a.url, [chats]), await openWithoutPongs(a.url, mute)]
-    const timeMs = Date.now()
-    const captured = talk.frame(chats, { timeMs })
-    talk.socket.send(captured)
-    await talk.socket.nextOf('ack')
-    await silence.beat(mute, timeMs)
-    for (const agent of [lives, chats, mute]) await shown(nodes, agent, 'active')
-    // Sends frames that are not new valid beats: a replay and one with a wrong signature.
-    const chatter = setInterval(() => {
+test('Liveness that lies: any frame keeps a socket open, but only valid beats keep an entity active and update its last heartbeat', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'rollcall-tokens-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const { token } = mintToken(join(folder, 'tokens'), 'test')
+  await withCluster(
+    2,
+    [...BRISK, `security.admin_token_file=${join(folder, 'tokens')}`],
+    async ({ nodes }, witness) => {
+      const [a] = nodes
+      assert.ok(a)
+      const [lives, chats, mute] = await registered(nodes, 'signs', 3)
+      assert.ok(lives && chats && mute)
+      const living = beats(lives, [a.url])
+      const [talk, silence] = [await NativeSession.open(a.url, [chats]), await openWithoutPongs(a.url, mute)]
+      const timeMs = Date.now()
+      const captured = talk.frame(chats, { timeMs })
       talk.socket.send(captured)
-      talk.socket.send(talk.frame(chats, { signer: mute }))
-    }, 200)
-    try {
-      assert.deepEqual(await silence.socket.closed(3 * THRESHOLD_MS), { code: 4408, reason: 'idle' })
-      for (const agent of [chats, mute]) await shown(nodes, agent, 'inactive')
-    } finally {
-      clearInterval(chatter)
-    }
-    assert.ok(talk.socket.isOpen)
-    witness.neverInactive([lives.id])
-    for (const agent of [chats, mute]) {
-      for (const { url } of nodes) {
-        const { body } = await agent.get(url)
-        assert.equal(Date.parse(String(body.last_heartbeat)), timeMs, 'only a valid beat updates last_heartbeat')
+      await talk.socket.nextOf('ack')
+      await silence.beat(mute, timeMs)
+      for (const agent of [lives, chats, mute]) await shown(nodes, agent, 'active')
+      // Sends frames that are not new valid beats: a replay and one with a wrong signature.
+      const chatter = setInterval(() => {
+        talk.socket.send(captured)
+        talk.socket.send(talk.frame(chats, { signer: mute }))
+      }, 200)
+      try {
+        assert.deepEqual(await silence.socket.closed(3 * THRESHOLD_MS), { code: 4408, reason: 'idle' })
+        for (const agent of [chats, mute]) await shown(nodes, agent, 'inactive')
+      } finally {
+        clearInterval(chatter)
       }
-    }
-    const backMs = Date.now()
-    let back = await talk.beat(chats, backMs)
-    // Skip the acknowledgements of earlier frames.
-    while (back.timestamp_ms !== backMs) back = await talk.socket.nextOf('ack')
-    assert.equal(back.status, 'active')
-    assert.equal(await chats.status(a.url), 'active')
-    await living.stop()
-    await a.kill('SIGKILL')
-    await a.start()
-    assert.equal(await chats.status(a.url), 'active', 'the status is restored from disk')
-    assert.equal(Date.parse(String((await chats.get(a.url)).body.last_heartbeat)), backMs)
-  })
+      assert.ok(talk.socket.isOpen)
+      witness.neverInactive([lives.id])
+      for (const agent of [chats, mute]) {
+        for (const { url } of nodes) {
+          const { body } = await agent.get(url)
+          assert.equal(Date.parse(String(body.last_heartbeat)), timeMs, 'only a valid beat updates last_heartbeat')
+        }
+      }
+      const backMs = Date.now()
+      let back = await talk.beat(chats, backMs)
+      // Skip the acknowledgements of earlier frames.
+      while (back.timestamp_ms !== backMs) back = await talk.socket.nextOf('ack')
+      assert.equal(back.status, 'active')
+      assert.equal(await chats.status(a.url), 'active')
+      await living.stop()
+      await a.kill('SIGKILL')
+      await a.start()
+      // The status must come from the disk, and only a reader with a token gets an answer before the node has synced (P9).
+      const { body } = await call(`${a.url}/v1/entities/${chats.id}`, { headers: { authorization: `Bearer ${token}` } })
+      assert.equal(body.status ?? body.message, 'active')
+      assert.equal(Date.parse(String(body.last_heartbeat)), backMs)
+    },
+  )
 })
 
 test('Fencing, L3, L8a: an old connection that closes late does not affect the new one, even if the link between the nodes is slow', async () => {

@@ -41,6 +41,20 @@ test('R16: with inherit_env: false a server gets only its own secrets, and witho
     assert.doesNotMatch((await doctor('open', support)) + (await doctor('closed')), /LEDGER_TOKEN/)
   }))
 
+test('doctor tells a service of its own exposed secrets, and not of those of a third service', () =>
+  atBuiltDesk(async (desk) => {
+    const { url } = await byHand()
+    const services = [
+      { name: 'mail', url, headers: { Authorization: `Bearer \${MAIL_TOKEN}` } },
+      { name: 'wiki', url, headers: { Authorization: `Bearer \${WIKI_TOKEN}` } },
+      { name: 'shell', ...BY_HAND },
+    ]
+    start(desk, services, { env: { MAIL_TOKEN: 'of-the-mail-1', WIKI_TOKEN: 'of-the-wiki-2' } })
+    for (const { name } of services) await callable(`${name}:about`)
+    assert.match(await doctor('shell'), /inherits MAIL_TOKEN of mail, WIKI_TOKEN of wiki from/)
+    assert.match(await doctor('mail'), /inherits MAIL_TOKEN of mail from/)
+  }))
+
 test("the watcher and doctor warn of a server whose arguments cover the token's file or the saved logins", () =>
   atBuiltDesk(async (desk) => {
     mkdirSync(desk.path('team'))
