@@ -1,11 +1,13 @@
 /**
  * Module hooks that run TypeScript sources in tests. They only remove types, which is all that `erasableSyntaxOnly` needs.
  * tsx also tries other extensions for each import, and names each closure at run time, which every test process would pay for.
+ *
+ * Node 24 can replace types by spaces. Stack traces then need no source maps, which take a third of the start of a test.
  */
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { threadId } from 'node:worker_threads'
 import { withResult } from './module-hooks.mjs'
@@ -18,8 +20,10 @@ const OPTIONS = {
   sourcesContent: false,
   tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 }
-const require = createRequire(import.meta.url)
-const COMPILER = require('esbuild/package.json').version + JSON.stringify(OPTIONS)
+const require = module.createRequire(import.meta.url)
+const COMPILER = module.stripTypeScriptTypes
+  ? process.version
+  : require('esbuild/package.json').version + JSON.stringify(OPTIONS)
 const CACHE = fileURLToPath(new URL('../node_modules/.cache/rollcall-sources/', import.meta.url))
 const SOURCE = /^file:[^?#]*\.ts(?:$|[?#])/
 
@@ -49,11 +53,26 @@ function compiled(path) {
   const text = readFileSync(path, 'utf8')
   const cached = CACHE + createHash('sha256').update(`${COMPILER}\0${path}\0${text}`).digest('hex')
   if (existsSync(cached)) return readFileSync(cached)
-  const { code } = require('esbuild').transformSync(text, { ...OPTIONS, sourcefile: path })
+  const code = withoutTypes(text, path)
   // Other processes read the cache meanwhile.
   const draft = `${cached}.${process.pid}.${threadId}`
   mkdirSync(CACHE, { recursive: true })
   writeFileSync(draft, code)
   renameSync(draft, cached)
   return code
+}
+
+/** @param {string} text @param {string} path */
+function withoutTypes(text, path) {
+  if (!module.stripTypeScriptTypes) return require('esbuild').transformSync(text, { ...OPTIONS, sourcefile: path }).code
+  // It warns that it is experimental, and tests compare what their processes print.
+  const { emitWarning } = process
+  process.emitWarning = () => undefined
+  try {
+    return module.stripTypeScriptTypes(text)
+  } catch (error) {
+    throw new Error(`cannot load ${path}: ${error.message}`, { cause: error })
+  } finally {
+    process.emitWarning = emitWarning
+  }
 }

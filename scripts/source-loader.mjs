@@ -5,5 +5,5 @@ import { registerHooksOf } from './module-hooks.mjs'
 
 // Node 20 has no such cache.
 module.enableCompileCache?.(`${import.meta.dirname}/../node_modules/.cache/rollcall-compiled`)
-process.setSourceMapsEnabled(true)
+process.setSourceMapsEnabled(!module.stripTypeScriptTypes)
 await registerHooksOf('./source-hooks.mjs')
