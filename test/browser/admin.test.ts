@@ -308,3 +308,16 @@ test('everybody reads the teams, only admins the tokens, and the commands of the
   await rows.filter({ hasText: /<b>new<\/b>.*call.*sales/ }).waitFor()
   assert.equal(await rows.filter({ hasText: 'support-1' }).count(), 0)
 })
+
+test('an admin revokes a token after a question', { skip }, async () => {
+  const leaked = await cluster.mint('--scope search --note leaked')
+  const page = await open('admin', '/teams')
+  const row = page.getByRole('row').filter({ hasText: 'leaked' })
+  const status = async () =>
+    (await fetch(`${url}/v1/cluster`, { headers: { authorization: `Bearer ${leaked}` } })).status
+  await button(row, /^Revoke/).click()
+  await answer(page, 'Revoke it')
+  await page.getByText(/^Revoked \w+\./).waitFor()
+  await row.waitFor({ state: 'detached' })
+  assert.equal(await status(), 401)
+})

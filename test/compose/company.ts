@@ -1,11 +1,12 @@
-/** Follows the part of docs/company.md for compose, and then lists the services of the teams from this machine. */
+/** Follows the part of docs/company.md for compose, lists the services of the teams from this machine, and replaces the key. */
 import assert from 'node:assert/strict'
-import { copyFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { repoRoot } from '../../scripts/repo.ts'
 import { CompanyGuide } from '../e2e/support/company-guide.ts'
 import { Machine } from '../e2e/support/guide.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
+import { until } from '../e2e/support/wait.ts'
 import type { Compose } from './compose.ts'
 import { NODES } from './nodes.ts'
 
@@ -29,8 +30,24 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
     assert.deepEqual(await starts(), before)
     await guide.follow('3.')
     await guide.isListed()
+    await replaceKey(machine)
+    await guide.isListed()
   } finally {
     servers.stop()
     await machine.clear()
   }
+}
+
+const replaceKey = async (machine: Machine): Promise<void> => {
+  const [, steps] = /\*\*With Compose,\*\*.*?```sh\n(.*?)```/s.exec(
+    readFileSync(join(repoRoot, 'docs/runbooks.md'), 'utf8'),
+  )
+  const atNode = (line) => machine.shell(`docker compose exec -T node-b ${line}`)
+  await atNode('cp /cluster/cluster.key /data/old.key')
+  await machine.shell(`set -e\n${steps}`)
+  await until(90_000, 'a token of the new key', () => atNode('rollcall team token payments -q'))
+  assert.match(
+    await atNode('rollcall team token payments --set mesh.cluster_key_file=/data/old.key 2>&1 || true'),
+    /was replaced/,
+  )
 }

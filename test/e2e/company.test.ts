@@ -71,7 +71,8 @@ test('the guide leads from an open cluster to a private one with two teams and a
     /Z {2}laptop-7 \(token \w{12}\) muted payments\/billing for 2 h: database upgrade, from 127\.0\.0\.1 at node-a$/m,
   )
   await guide.follow('A secret leaks')
-  assert.match(await guide.follow('A token is lost'), /support +\S+ +\S+ +watcher-east-2/)
+  await guide.follow('A token is lost')
+  assert.match(await machine.shell('ROLLCALL_TOKEN_FILE=tokens rollcall ls'), /support\/tickets/)
   await guide.isListed()
 
   const asPayments = (line) => machine.shell(`ROLLCALL_TOKEN=$PAYMENTS rollcall ${line} 2>&1 || true`)

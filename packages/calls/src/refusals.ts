@@ -1,7 +1,9 @@
 /** Decides whether a caller may call a tool, and whether it is shown that tool. Every surface asks here (R8, Q4). */
+
 import { allows, type CatalogService, type EntityView, type Principal, type Registry, titleOf } from '@rollcall/core'
 import { isoTime, scopeDenial } from '@rollcall/http'
 import { type CallEnvelope, type Failure, fail, offerDenial, Permit, type Result } from '@rollcall/protocol'
+import { lastingSubjectOf } from './logins/ended.ts'
 import { offerOf } from './offer.ts'
 import { hasDefinitions } from './rules/definitions.ts'
 import { permitAt, ruleDenial } from './rules/verdict.ts'
@@ -19,7 +21,7 @@ type CallerFields = Pick<CallEnvelope, 'caller' | 'callerName' | 'teams'>
 
 /** What a watcher learns about a caller. */
 export const callerFields = (registry: Registry, caller: Principal): CallerFields => ({
-  caller: caller.subject,
+  caller: lastingSubjectOf(registry, caller),
   callerName: caller.note,
   teams: teamsOf(registry, caller),
 })

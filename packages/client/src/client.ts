@@ -417,6 +417,11 @@ export class RollcallClient {
     return this.#change('POST', '/v1/login/refusals', { subject }, adminToken)
   }
 
+  /** Revokes a token of the cluster without the cluster key. @param token that token itself, or one of an admin. */
+  revokeToken(id: string, token: string): Promise<RuleOutcomeJson> {
+    return this.#change('POST', '/v1/cluster/revocations', { id }, token)
+  }
+
   /** Lists the services that ask for a login or a key, or only this one, and whether the caller has connected them. */
   async connections(service = ''): Promise<ConnectionListJson> {
     return (await this.read(`/v1/connections?${new URLSearchParams({ service })}`)) as unknown as ConnectionListJson

@@ -41,6 +41,7 @@ test('routes for operators need their token, and edge nodes answer them themselv
     'endDrain',
     'endLogins',
     'forgetNode',
+    'getControl',
     'getMetrics',
     'getPolicy',
     'listAdminRules',

@@ -127,9 +127,15 @@ export class Admission {
     metrics.count('dropped_total', { queue: 'mesh_peers', reason: 'not_a_member' })
     if (!this.#isDue('stranger')) return
     if (direction === 'inbound') {
-      log.warn('rejected a node that is not a member; to add it, run `rollcall cluster invite` on this node', { peer })
+      log.warn(
+        'rejected a node that is not a member; to add it, run `rollcall cluster invite` on this node. After `cluster rekey`, one of the two still needs the handover',
+        { peer },
+      )
     } else {
-      log.warn('dialed a node of another cluster; to join it, run `rollcall cluster invite` on that node', { peer })
+      log.warn(
+        'dialed a node of another cluster; to join it, run `rollcall cluster invite` on that node. After `cluster rekey`, one of the two still needs the handover',
+        { peer },
+      )
     }
   }
 

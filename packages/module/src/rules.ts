@@ -23,7 +23,10 @@ export const changerDenial = ({ cluster }: Registry, caller: Principal, team?: s
 
 /** Applies the changes that `plan` returns, and logs them. */
 export const changeRules = async (
-  { context: { registry, log }, request }: Pick<Call, 'context' | 'request'>,
+  {
+    context: { registry, log },
+    request,
+  }: Pick<Call, 'request'> & { readonly context: Pick<Call['context'], 'registry' | 'log'> },
   plan: () => Result<RulePlan>,
 ): Promise<Result<RuleOutcomeJson>> =>
   mapResult(await registry.rules.change(plan, requestContext(request)), ({ deeds, ...confirmation }) => {

@@ -29,10 +29,12 @@ export const clusterTokens = (
         const readiness = cluster.readiness('reads')
         return readiness.ready ? UNKNOWN_TOKEN : fail('node_not_ready', `cannot check the token: ${readiness.reason}`)
       }
-      const { id, expiresAtMs } = token
+      const { id, expiresAtMs, replacedBy } = token
       if (cluster.tokens.isRevoked(id)) return fail('unauthenticated', `the token ${id} was revoked`)
-      if (expiresAtMs !== undefined && expiresAtMs <= clock.wallMs())
-        return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}`)
+      if (expiresAtMs !== undefined && expiresAtMs <= clock.wallMs()) {
+        const successor = replacedBy ? `; the token ${replacedBy.id} has replaced it` : ''
+        return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}${successor}`)
+      }
       cluster.tokens.noteUse(token)
       return cluster.knowsRevocations() ? holderOf(token) : UNSYNCED
     },

@@ -5,6 +5,7 @@ import { discovery } from '@rollcall/discovery'
 import { encoder } from '@rollcall/encoder'
 import { links } from '@rollcall/links'
 import { login } from '@rollcall/login'
+import { rekey } from './rekey/module.ts'
 
 /** In the order of their start. */
-export const MODULES = [alerts, login, links, cards, encoder, calls, discovery] as const
+export const MODULES = [alerts, login, links, cards, encoder, calls, discovery, rekey] as const

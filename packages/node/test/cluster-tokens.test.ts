@@ -1,6 +1,7 @@
 /** Tokens of the cluster at nodes that are not well. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ClusterTokens } from '@rollcall/core'
 import { type Decision, hashOfToken, logoutKeyOf, ok, signDecision, tokenIdOf } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from '../../runtime/test/support/agent.ts'
@@ -154,4 +155,18 @@ test('Q7, S4d: a restarted edge node waits for the logins that were ended while 
   assert.deepEqual([isReadyFor('reads'), rules.isCurrent], [false, false])
   await heal()
   assert.deepEqual([isReadyFor('reads'), rules.isCurrent, rules.get(key)?.isOn], [true, true, true])
+})
+
+test('P4b: a token ends after the overlap of its successor, in whichever order the two arrive', () => {
+  const grantOf = (token, more) => ({ sha256: hashOfToken(token), scopes: [], teams: [], note: '', ...more })
+  const id = tokenIdOf(hashOfToken('rcc_first'))
+  const grants = [
+    grantOf('rcc_first', { expiresAtMs: 900 }),
+    grantOf('rcc_second', { replaces: { id, firstId: id, endsAtMs: 500 } }),
+  ]
+  for (const order of [grants, grants.toReversed()]) {
+    const tokens = new ClusterTokens()
+    for (const grant of order) tokens.apply({ grant, issuedAtMs: 1 })
+    assert.equal(tokens.find(hashOfToken('rcc_first')).expiresAtMs, 500)
+  }
 })

@@ -8,13 +8,14 @@
  * - `grant` creates a token of the cluster, and `revoke` ends it (P4). They have no subjects.
  * - `manage` makes a developer a managed team, whose key counts only together with a token (P6). It has no subjects.
  * - `policy` sets who may enter, at all nodes (P7). It has no subjects.
+ * - `rekey` names the keys that the present one has replaced (C10). It has no subjects.
  */
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck, Signer } from './crypto.ts'
 import { type Grant, grantLayout, readGrant, TOKEN_ID_CHARS } from './grant.ts'
 import { type DeveloperId, type EntityId, type NodeId, parseDeveloperId, parseEntryId, parseNodeId } from './ids.ts'
-import { SIGNATURE_BYTES } from './keys.ts'
+import { PUBLIC_KEY_BYTES, SIGNATURE_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
 import { POLICY_LIMITS, type PolicyContent } from './policy.ts'
 import { fail, ok, type Result } from './result.ts'
@@ -22,7 +23,7 @@ import { sha256 } from './sha256.ts'
 import { DOMAINS, signedBytes } from './signed-bytes.ts'
 import { base16 } from './text.ts'
 
-export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke', 'manage', 'policy'] as const
+export const DECISION_KINDS = ['remove', 'ban', 'unban', 'grant', 'revoke', 'manage', 'policy', 'rekey'] as const
 export type DecisionKind = (typeof DECISION_KINDS)[number]
 
 /** Subject of a `remove` that concerns all registrations whose entity never sent a heartbeat (C3b). */
@@ -42,6 +43,27 @@ export interface Decision {
   /** Team of a `manage`. */
   readonly team?: { readonly id: DeveloperId; readonly name: string }
   readonly policy?: PolicyContent
+  readonly rekey?: Rekey
+}
+
+export interface Rekey {
+  /** The earlier keys of the cluster, the latest first. */
+  readonly retiredKeys: readonly Uint8Array[]
+  /** False if the operator discards what the review has not seen, because a thief may have done it. */
+  readonly carriesOver: boolean
+  /** Ids of the policies that counted under the latest retired key. Empty if the new key has kept none. */
+  readonly earlierPolicies: readonly string[]
+}
+
+export const RETIRED_KEYS_MAX = 1_000
+
+/**
+ * Returns true if a node may carry this decision over, although the retired key has signed it (C10c). A policy can only restrict if
+ * the new key has one too, which it does not replace, because both then count.
+ */
+export const mayCarryOver = ({ carriesOver, earlierPolicies }: Rekey, { kind, policy }: Decision): boolean => {
+  if (policy === undefined) return carriesOver && ['remove', 'ban', 'revoke'].includes(kind)
+  return carriesOver && earlierPolicies.length > 0 && policy.replaces.every((id) => earlierPolicies.includes(id))
 }
 
 /** Only a `policy` comes close to it. The other kinds fit into `LIMITS.decisionBytesMax`, which earlier releases enforce. */
@@ -61,11 +83,12 @@ export interface SignedDecision extends Decision {
 export const parseSubject = (text: string): NodeId | EntityId | undefined => parseNodeId(text) ?? parseEntryId(text)
 
 export const signDecision = (cluster: Signer, decision: Decision): Uint8Array => {
-  const { kind, issuedAtMs, subjects, grant, tokenId, team, policy } = decision
+  const { kind, issuedAtMs, subjects, grant, tokenId, team, policy, rekey } = decision
   const about =
     (grant && grantLayout(grant)) ??
     (team && [team.id, team.name]) ??
     (policy && [policy.replaces, policy.text]) ??
+    (rekey && [rekey.retiredKeys, Number(rekey.carriesOver), rekey.earlierPolicies]) ??
     tokenId
   const payload = encode([kind, issuedAtMs, subjects, ...(about === undefined ? [] : [about])])
   return encode([payload, cluster.sign(signedBytes(DOMAINS.decision, payload))])
@@ -99,6 +122,7 @@ const readDecision = (reader: Reader): Decision => {
   const subjects = reader.list('subjects', hasSubjects ? LIMITS.decisionSubjectsMax : 0, readSubject)
   if (kind === 'manage') return { kind, issuedAtMs, subjects, team: reader.nested('team', readTeam) }
   if (kind === 'policy') return { kind, issuedAtMs, subjects, policy: reader.nested('policy', readPolicy) }
+  if (kind === 'rekey') return { kind, issuedAtMs, subjects, rekey: reader.nested('rekey', readRekey) }
   if (kind === 'grant') return { kind, issuedAtMs, subjects, grant: reader.nested('grant', readGrant) }
   if (kind === 'revoke') return { kind, issuedAtMs, subjects, tokenId: reader.text('token', TOKEN_ID_CHARS) }
   return { kind, issuedAtMs, subjects }
@@ -107,6 +131,12 @@ const readDecision = (reader: Reader): Decision => {
 const readPolicy = (policy: Reader): PolicyContent => ({
   replaces: policy.list('replaces', POLICY_LIMITS.replacedMax, (items) => items.text('id', 32)),
   text: policy.text('settings', POLICY_LIMITS.textBytesMax),
+})
+
+const readRekey = (rekey: Reader): Rekey => ({
+  retiredKeys: rekey.list('retired keys', RETIRED_KEYS_MAX, (items) => items.bytesExactly('key', PUBLIC_KEY_BYTES)),
+  carriesOver: rekey.uint('carries over', 1) === 1,
+  earlierPolicies: rekey.list('policies', POLICY_LIMITS.replacedMax, (items) => items.text('id', 32)),
 })
 
 const readTeam = (team: Reader): NonNullable<Decision['team']> => ({

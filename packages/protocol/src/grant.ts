@@ -17,7 +17,24 @@ export interface Grant {
   readonly teams: readonly DeveloperId[]
   readonly expiresAtMs: number | undefined
   readonly note: string
+  readonly replaces?: Succession | undefined
 }
+
+/** Makes a token the successor of another (P4b). */
+export interface Succession {
+  readonly id: string
+  /** The first token of the line. Watchers keep connected accounts under its id. */
+  readonly firstId: string
+  /** The replaced token expires at this time, unless it would earlier. */
+  readonly endsAtMs: number
+}
+
+/** Precedes the id of a token where it names a caller. */
+export const TOKEN_SUBJECT = 'token:'
+
+/** Returns undefined for a caller without a token, such as a login. */
+export const tokenIdIn = (subject: string): string | undefined =>
+  subject.startsWith(TOKEN_SUBJECT) ? subject.slice(TOKEN_SUBJECT.length) : undefined
 
 export const hashOfToken = (token: string): string => base16(sha256(utf8(token)))
 
@@ -30,6 +47,7 @@ export const grantLayout = (grant: Grant): Encodable => [
   grant.teams,
   grant.expiresAtMs ?? 0,
   grant.note,
+  ...(grant.replaces ? [[grant.replaces.id, grant.replaces.firstId, grant.replaces.endsAtMs]] : []),
 ]
 
 export const readTeams = (reader: Reader): readonly DeveloperId[] =>
@@ -41,4 +59,11 @@ export const readGrant = (reader: Reader): Grant => ({
   teams: readTeams(reader),
   expiresAtMs: reader.uint('expires at', WALL_MS_MAX) || undefined,
   note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax),
+  ...(reader.hasMore() && { replaces: reader.nested('replaces', readSuccession) }),
+})
+
+const readSuccession = (reader: Reader): Succession => ({
+  id: reader.text('token', TOKEN_ID_CHARS),
+  firstId: reader.text('first token', TOKEN_ID_CHARS),
+  endsAtMs: reader.uint('ends at', WALL_MS_MAX),
 })

@@ -19,6 +19,7 @@ export const FEATURES = {
   rules: 'rules about calls',
   records: 'records that all nodes share',
   policy: 'a policy for the whole cluster',
+  keys: 'replaced keys and tokens, and revocations without the key',
 } as const
 export type Feature = keyof typeof FEATURES
 export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]

@@ -30,6 +30,7 @@ export const DOMAINS = {
   team_key: 'rollcall/team-key/1',
   instances_key: 'rollcall/instances-key/1',
   rule: 'rollcall/rule/1',
+  handover: 'rollcall/handover/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -240,13 +240,14 @@ class NodeRuntime implements Runtime {
       directory,
       views,
     }
-    this.#policy = new PolicyService({ ...service, hasAllDecisions: () => this.#cluster.knowsRevocations() })
+    this.#policy = new PolicyService({ ...service, hasAllDecisions: () => this.#cluster.hasAllDecisions() })
     this.#cluster = new ClusterService({
       ...service,
       policy: this.#policy,
       url: settings.url,
       peers: this.#peers,
       history,
+      changes,
     })
     this.#rules = new RuleService({ ...service, sync: this.#peers.rules })
     const entities = new EntityService(service)

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto'
 import type { CatalogService, EntityView, Principal, Registry, RequestContext, RulePlan } from '@rollcall/core'
 import { type Failure, fail, ok, type Result, type RuleKey } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
+import { lastingSubjectOf } from './ended.ts'
 
 export interface Account {
   readonly caller: Principal
@@ -14,29 +15,32 @@ export interface Account {
 
 export const REPLACED = fail('login_required', 'you have not connected your account at a watcher that answers')
 
-const keyOf = ({ caller, service }: Account): RuleKey => ({
+const keyOf = (registry: Registry, { caller, service }: Account): RuleKey => ({
   kind: 'account',
   team: '',
   service: '',
   isOfAdmin: false,
-  item: createHash('sha256').update(`${service.id} ${caller.subject}`).digest('hex').slice(0, 32),
+  item: createHash('sha256')
+    .update(`${service.id} ${lastingSubjectOf(registry, caller)}`)
+    .digest('hex')
+    .slice(0, 32),
 })
 
 export const isPersonal = ({ record }: EntityView): boolean => (record.profile.callable?.login ?? 'shared') !== 'shared'
 
-export const isReplacedAt = ({ rules }: Registry, account: Account, entity: EntityView): boolean =>
-  isPersonal(entity) && rules.get(keyOf(account))?.values.includes(entity.id) === false
+export const isReplacedAt = (registry: Registry, account: Account, entity: EntityView): boolean =>
+  isPersonal(entity) && registry.rules.get(keyOf(registry, account))?.values.includes(entity.id) === false
 
 /** @param holder undefined after a disconnection. */
 export const noteHolder = async (
-  { registry: { rules }, log }: CallsHost,
+  { registry, log }: CallsHost,
   account: Account,
   holder: EntityView | undefined,
   context: RequestContext,
 ): Promise<Failure | undefined> => {
   const plan = (): Result<RulePlan> =>
-    ok({ drafts: [{ ...keyOf(account), isOn: true, values: holder ? [holder.id] : [] }], deeds: [] })
-  const stored = await rules.change(plan, context)
+    ok({ drafts: [{ ...keyOf(registry, account), isOn: true, values: holder ? [holder.id] : [] }], deeds: [] })
+  const stored = await registry.rules.change(plan, context)
   // People can still connect during an upgrade, and beyond the limit. In both cases they have no such rule yet.
   if (stored.ok || stored.code === 'feature_unavailable') return undefined
   if (stored.code !== 'registry_full')

@@ -61,6 +61,7 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
   end_logins: ({ detail }) => `ended the logins of ${detail || 'a person'}`,
   apply_rules: ruled('applied rules to'),
   policy: ({ detail }) => `applied a policy${detail ? ` (${detail})` : ''}`,
+  rekey: ({ detail }) => `replaced the cluster key${detail ? ` (${detail})` : ''}`,
   admit: ({ name }) => `admitted the node ${name}`,
   manage: ({ name }) => `created the team ${name}`,
   grant: (change) => `created ${token(change)}`,

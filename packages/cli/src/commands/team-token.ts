@@ -33,7 +33,9 @@ export const teamToken = (command: Command) => {
     if (keyId !== teamId && options.fromKey !== undefined)
       throw new UsageError(`${options.fromKey} is not the key of the team ${name}.`)
     if (keyId !== teamId && hasKey)
-      throw new UsageError(`the team ${name} was created from a key file: pass it as --from-key, or pass --no-key.`)
+      throw new UsageError(
+        `the team ${name} was created from a key file: pass it as --from-key, or pass --no-key. If the cluster key was replaced without the key of this team, \`rollcall cluster rekey --team-tokens FILE\` adds it.`,
+      )
     const minted = await context.progress(
       'minting',
       mintClusterToken(context, options, { scopes, teams: [teamId], lifetimeMs: expires, note }),

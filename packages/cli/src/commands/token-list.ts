@@ -33,13 +33,29 @@ export const tokenList = (command: Command) => {
 
 const clusterViews = (context: Context, tokens: readonly JsonObject[]): Views => {
   const rows = tokens.map(
-    ({ id, scopes, teams, created_at: created, expires_at: expires, expires_soon: isSoon, note }) => {
+    ({
+      id,
+      scopes,
+      teams,
+      created_at: created,
+      expires_at: expires,
+      expires_soon: isSoon,
+      replaced_by: successor,
+      note,
+    }) => {
       const names = (Array.isArray(teams) ? teams : [])
         .filter(isJsonObject)
         .map((team) => team.handle ?? team.developer_id)
       const hasEnded = typeof expires === 'string' && Date.parse(expires) <= context.nowMs()
       const end = hasEnded ? `${expires} (expired)` : `${expires ?? 'never'}${isSoon ? ' (expires soon)' : ''}`
-      return [id, scopes, names.join(',') || '-', created, end, note].map(String)
+      return [
+        id,
+        scopes,
+        names.join(',') || '-',
+        created,
+        successor ? `${end}, replaced by ${successor}` : end,
+        note,
+      ].map(String)
     },
   )
   return {

@@ -1,9 +1,8 @@
-import type { ConfirmationJson } from '@rollcall/answers'
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
-import { clusterTokenId, isClusterTokenId, revokeClusterToken } from '../credentials/cluster-tokens.ts'
+import { clusterTokenId, isClusterTokenId, type Revocation, revokeAnyhow } from '../credentials/cluster-tokens.ts'
 import { decideAll } from '../credentials/decide.ts'
 import { endLogins } from '../login/end-logins.ts'
 import { isAffirmed } from '../output/confirm.ts'
@@ -29,7 +28,9 @@ interface Options extends TokenFileOptions, StrictOptions {
 export const tokenRevoke = (command: Command) => {
   withTokenFileOptions(
     command
-      .description('revoke a token, and list the instances that it registered')
+      .description(
+        'revoke a token, and list the instances that it registered; needs the token itself, an admin or the cluster key',
+      )
       .argument(
         '<id>',
         'id of the token, as shown by `token list`, a token of the cluster itself, or ISSUER#SUB to end the logins of a person',
@@ -37,7 +38,7 @@ export const tokenRevoke = (command: Command) => {
   )
     .option(
       '--remove-instances',
-      'also remove those instances, which can end their programs; works on a revoked token too',
+      'also remove those instances, which can end their programs; needs the cluster key, and works on a revoked token too',
     )
     .addOption(new Option('--remove-entries', 'the same as --remove-instances').implies({ removeInstances: true }))
   withStrictOption(command)
@@ -45,7 +46,7 @@ export const tokenRevoke = (command: Command) => {
     const id = text.trim()
     if (id.includes('#')) return endLogins(context, id, options)
     if (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
-      return revokeOfCluster(context, clusterTokenId(id), options)
+      return revokeOfCluster(context, id, options)
     if (options.removeInstances)
       throw new UsageError(
         '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list --cluster` shows the ids.',
@@ -65,17 +66,19 @@ export const tokenRevoke = (command: Command) => {
 }
 
 const SHOWN_MAX = 20
+const UNKNOWN: ChangePage = { changes: [], has_more: true, unanswered: [], gaps: [] }
 
 /** Returns the exit code. A revocation succeeds by itself, and a removal only if all nodes have told all entries. */
-const revokeOfCluster = async (context: Context, id: string, options: Options): Promise<number> => {
-  const spread = await context
-    .progress('revoking', revokeClusterToken(context, options, id))
-    .catch((error: unknown): ConfirmationJson => {
+const revokeOfCluster = async (context: Context, text: string, options: Options): Promise<number> => {
+  const id = clusterTokenId(text)
+  const { spread, by } = await context
+    .progress('revoking', revokeAnyhow(context, options, text))
+    .catch((error: unknown): Revocation => {
       const isRepeated = error instanceof RollcallError && error.details?.revoked === true
       if (!isRepeated || !(options.removeInstances || options.strict)) throw error
-      return error.details ?? {}
+      return { spread: error.details ?? {} }
     })
-  const found = await context.progress('finding its instances', entriesOf(context, id))
+  const found = by === 'itself' ? UNKNOWN : await context.progress('finding its instances', entriesOf(context, id, by))
   const entries = found.changes.map((one) => ({ entity_id: one.subject, name: fullName(one), registered_at: one.at }))
   const rows = entries.slice(0, SHOWN_MAX).map(({ name, entity_id, registered_at }) => [name, entity_id, registered_at])
   const count = `${found.has_more ? 'at least ' : ''}${counted(entries.length, 'instance')}`
@@ -83,7 +86,8 @@ const revokeOfCluster = async (context: Context, id: string, options: Options): 
     const listing = rows.length === 0 ? [] : [`it registered ${count}:`, ...table(['NAME', 'ID', 'REGISTERED'], rows)]
     for (const line of [...riskOfLoss(spread), `revoked ${id}`, ...listing]) context.line(line)
   }
-  const removes = entries.length > 0 && (options.removeInstances || (await isAffirmed(context, 'Remove them?')))
+  const removes =
+    by === undefined && entries.length > 0 && (options.removeInstances || (await isAffirmed(context, 'Remove them?')))
   const { removed, last } = removes ? await removeAll(context, id, found, options) : { removed: 0, last: found }
   const complete = !last.has_more && last.unanswered.length === 0
   const again = `rollcall token revoke ${id} --remove-instances${options.data ? ` --data ${options.data}` : ''}`
@@ -100,27 +104,37 @@ const revokeOfCluster = async (context: Context, id: string, options: Options): 
     },
     quiet: [id],
     human: removes ? [`removed ${counted(removed, 'instance')}`] : [],
-    notes: removes || entries.length === 0 ? [] : [`they stay registered; to remove them: ${again}`],
+    notes:
+      removes || entries.length === 0
+        ? []
+        : [`they stay registered; to remove them${by ? ' with the cluster key' : ''}: ${again}`],
   })
   warnOfUnconfirmed(context, spread)
   warnOfUnanswered(context, last.unanswered)
   for (const gap of last.gaps)
     context.warn(`${gapOfChanges(gap)}; look for further instances of this token with \`rollcall ls\``)
-  if (!complete)
+  if (by === 'itself')
+    context.note(`instances that it has registered stay; with the cluster key, \`${again}\` removes them`)
+  else if (!complete)
     context.warn(
       `the token may have registered further instances; to remove those too, repeat later: ${again}. Those from before the oldest line of the audit log need \`rollcall remove\``,
     )
   requireSafe(options, spread)
+  if (options.removeInstances && by !== undefined && (entries.length > 0 || !complete))
+    throw new UsageError('the token is revoked, but removing its instances needs the cluster key: pass --data DIR.')
   return complete || !options.removeInstances ? EXIT.ok : EXIT.unreachable
 }
 
 /** The token is revoked by now, so a node that cannot tell must not hide that. */
-const entriesOf = (context: Context, id: string): Promise<ChangePage> =>
-  readChanges(context, { registered_by: `token:${id}`, limit: '1000' }).then(withoutRepeats, (error: unknown) => {
-    if (!(error instanceof RollcallError)) throw error
-    context.warn(`cannot list the instances that the token registered: ${error.message}`)
-    return { changes: [], has_more: true, unanswered: [], gaps: [] }
-  })
+const entriesOf = (context: Context, id: string, token?: string): Promise<ChangePage> =>
+  readChanges(context, { registered_by: `token:${id}`, limit: '1000' }, token).then(
+    withoutRepeats,
+    (error: unknown) => {
+      if (!(error instanceof RollcallError)) throw error
+      context.warn(`cannot list the instances that the token registered: ${error.message}`)
+      return UNKNOWN
+    },
+  )
 
 /** One token can both register an instance and take it over. */
 const withoutRepeats = (page: ChangePage): ChangePage => ({

@@ -13,7 +13,11 @@ export interface TokenFileOptions extends DataOptions {
 export const withTokenFileOptions = (command: Command): Command =>
   withDataOptions(
     command
-      .addOption(new Option('--cluster', 'tokens of all nodes instead of one; needs the cluster key').conflicts('file'))
+      .addOption(
+        new Option('--cluster', 'tokens of all nodes instead of one; creating one needs the cluster key').conflicts(
+          'file',
+        ),
+      )
       .option('--file <file>', 'admin token file (default: that of the node)'),
   )
 

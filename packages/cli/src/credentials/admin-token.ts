@@ -14,12 +14,18 @@ export const withTokenOption = (command: Command): Command =>
  * @throws UsageError if no valid token is given and nobody has logged in; CommandError if the login cannot be used.
  */
 export const adminToken = async (context: Context, what: string, needs = 'an admin token'): Promise<string> => {
-  const given = ownToken(context) ?? context.token ?? (await context.login?.requireToken())
+  const given = await givenToken(context)
   if (given !== undefined) return given
   throw new UsageError(
     `${what} needs ${needs}: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint --cluster --scope admin\` creates a token for all nodes.`,
   )
 }
+
+/** Like `adminToken`, but returns undefined if there is none. */
+export const givenToken = async (context: Context): Promise<string | undefined> =>
+  ownToken(context) ?? context.token ?? context.login?.requireToken()
+
+export const hasGivenToken = (context: Context): boolean => ownToken(context) !== undefined || context.hasTokenOrLogin
 
 /**
  * Returns the token for a registration, if it is not the one that goes with every request. @throws UsageError if either is

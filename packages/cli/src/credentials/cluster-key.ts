@@ -1,9 +1,10 @@
 /** Shared by the commands that sign with the cluster key. */
-import type { Config } from '@rollcall/node'
-import { isLoopback, type Signer } from '@rollcall/protocol'
+import type { ClusterKey, Config } from '@rollcall/node'
+import { isLoopback } from '@rollcall/protocol'
 import { type DataOptions, nodeConfig } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { UsageError } from '../program/failure.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { hasGivenToken } from './admin-token.ts'
 
 /** @throws UsageError if the configuration is invalid or the cluster key is missing. */
 export const withClusterKey = async <T>(
@@ -21,7 +22,7 @@ export const withClusterKey = async <T>(
 }
 
 /** Reads the cluster key. All later requests of the command prove it, and need no token. @throws UsageError */
-export const clusterKey = async (context: Context, options: DataOptions): Promise<Signer> => {
+export const clusterKey = async (context: Context, options: DataOptions): Promise<ClusterKey> => {
   const key = await withClusterKey(context, options, (config, node) => node.requireClusterKey(config))
   context.prove(key)
   return key
@@ -39,6 +40,42 @@ export const clusterKeyIfAny = async (context: Context, options: DataOptions): P
   })
   if (key !== undefined && !isNamed && context.login !== undefined)
     context.note('using the cluster key on this machine, so this can show more than your login allows')
+}
+
+interface Ways<T> {
+  withKey(): Promise<T>
+  withToken(): Promise<T>
+  /** True if `withToken` has a token that is not the user's own. */
+  readonly bringsToken?: boolean
+}
+
+/**
+ * Does something with the cluster key if the options name it or this machine has it, and otherwise with a token. A key that the
+ * options do not name may be that of another cluster, such as one for trying things out. @throws UsageError if there is neither.
+ */
+export const withKeyOrToken = async <T>(context: Context, options: DataOptions, ways: Ways<T>): Promise<T> => {
+  const mayUseToken = (): boolean =>
+    (options.data ?? options.config) === undefined && (ways.bringsToken === true || hasGivenToken(context))
+  const [key] = await Promise.allSettled([clusterKey(context, options)])
+  if (key.status === 'fulfilled')
+    return ways
+      .withKey()
+      .catch((error: unknown) =>
+        error instanceof ForeignKeyError && mayUseToken() ? ways.withToken() : Promise.reject(error),
+      )
+  if (!(key.reason instanceof UsageError)) throw key.reason
+  if (mayUseToken()) return ways.withToken()
+  throw new UsageError(
+    `${key.reason.message} To do without the key, pass neither option, and use the token or login of an admin.`,
+  )
+}
+
+export class ForeignKeyError extends CommandError {
+  constructor(code: string) {
+    const message =
+      'the cluster key on this machine belongs to another cluster, was replaced, or is new and the node has not had its handover. Pass --data DIR, the folder with the cluster.key of this one'
+    super({ code, exit: EXIT.rejected, message })
+  }
 }
 
 export const isAtThisMachine = (context: Context): boolean =>

@@ -1,4 +1,4 @@
-/** Creates, lists and revokes the tokens of the whole cluster. The cluster key signs all three. */
+/** Creates, lists and revokes the tokens of the whole cluster. Only creating one needs the cluster key. */
 import { randomBytes } from 'node:crypto'
 import type { ConfirmationJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
@@ -22,8 +22,9 @@ import {
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { clusterKey } from './cluster-key.ts'
-import { foreignKey, submitDecision } from './decide.ts'
+import { adminClient, adminToken, givenToken } from './admin-token.ts'
+import { clusterKey, ForeignKeyError, withKeyOrToken } from './cluster-key.ts'
+import { submitDecision } from './decide.ts'
 
 const TOKEN_BYTES = 32
 
@@ -38,20 +39,20 @@ export interface Minted {
   readonly note: string
 }
 
-interface Rights extends Pick<Grant, 'scopes' | 'note'> {
+interface Rights extends Pick<Grant, 'scopes' | 'note' | 'replaces'> {
   /** Handles or ids. */
   readonly teams: readonly string[]
   readonly lifetimeMs: number | undefined
 }
 
 export const mintClusterToken = async (context: Context, options: DataOptions, rights: Rights): Promise<Minted> => {
-  const { scopes, lifetimeMs } = rights
+  const { scopes, lifetimeMs, replaces } = rights
   const client = await keyHolder(context, options)
   const teams = [...new Set(await Promise.all(rights.teams.map((team) => teamOf(client, team))))]
   const token = CLUSTER_TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url')
   const [nowMs, note] = [context.nowMs(), cutText(rights.note, LIMITS.tokenNoteCharsMax)]
   const expiresAtMs = lifetimeMs === undefined ? undefined : nowMs + lifetimeMs
-  const grant = { scopes, teams, expiresAtMs, note, sha256: hashOfToken(token) }
+  const grant = { scopes, teams, expiresAtMs, note, replaces, sha256: hashOfToken(token) }
   await submitDecision(context, options, { kind: 'grant', subjects: [], grant, nowMs })
   const expires_at = expiresAtMs === undefined ? undefined : new Date(expiresAtMs).toISOString()
   return {
@@ -66,7 +67,13 @@ export const mintClusterToken = async (context: Context, options: DataOptions, r
 }
 
 export const listClusterTokens = async (context: Context, options: DataOptions): Promise<readonly JsonObject[]> => {
-  const { tokens } = await withOwnKey((await keyHolder(context, options)).read('/v1/cluster/tokens'))
+  const path = '/v1/cluster/tokens'
+  const asAdmin = async (): Promise<JsonObject> =>
+    adminClient(context, await adminToken(context, 'Listing tokens')).read(path)
+  const { tokens } = await withKeyOrToken(context, options, {
+    withKey: async () => withOwnKey((await keyHolder(context, options)).read(path)),
+    withToken: asAdmin,
+  })
   return Array.isArray(tokens) ? tokens.filter(isJsonObject) : []
 }
 
@@ -86,6 +93,33 @@ export const revokeClusterToken = (
 ): Promise<ConfirmationJson> =>
   submitDecision(context, options, { kind: 'revoke', subjects: [], tokenId, nowMs: context.nowMs() })
 
+export interface Revocation {
+  readonly spread: ConfirmationJson
+  /** The token of the admin who has revoked it, or `itself`. Undefined for the cluster key. */
+  readonly by?: string
+}
+
+/** @param text the id of the token, or the token itself, which then needs no other credential. */
+export const revokeAnyhow = (context: Context, options: DataOptions, text: string): Promise<Revocation> => {
+  const [id, isToken] = [clusterTokenId(text), text.startsWith(CLUSTER_TOKEN_PREFIX)]
+  const revoke = async (token: string): Promise<Revocation> => {
+    const { changed: _, ...spread } = await adminClient(context, token).revokeToken(id, token)
+    return { spread, by: token.startsWith(CLUSTER_TOKEN_PREFIX) && clusterTokenId(token) === id ? 'itself' : token }
+  }
+  const withToken = async (): Promise<Revocation> => {
+    if (!isToken) return revoke(await adminToken(context, 'Revoking a token by its id'))
+    // The audit log should name an admin who has found the token, but nobody's own credential may stand in the way.
+    const [own] = await Promise.allSettled([givenToken(context)])
+    if (own.status === 'rejected' || own.value === undefined) return revoke(text)
+    return revoke(own.value).catch((error: unknown) => (isDenial(error) ? revoke(text) : Promise.reject(error)))
+  }
+  return withKeyOrToken(context, options, {
+    withKey: async () => ({ spread: await revokeClusterToken(context, options, id) }),
+    withToken,
+    bringsToken: isToken,
+  })
+}
+
 export const isClusterTokenId = (text: string): boolean => text.length === TOKEN_ID_CHARS && /^[0-9a-f]+$/.test(text)
 
 /** Returns a client that proves the cluster key, so that no token is needed to create the first one. */
@@ -93,11 +127,13 @@ const keyHolder = async (context: Context, options: DataOptions): Promise<Rollca
   context.client(await clusterKey(context, options))
 
 /** Explains a denial of a request that proves the cluster key. */
-const withOwnKey = <T>(request: Promise<T>): Promise<T> =>
+export const withOwnKey = <T>(request: Promise<T>): Promise<T> =>
   request.catch((error: unknown) => {
-    const isDenied = error instanceof RollcallError && (error.code === 'unauthenticated' || error.code === 'forbidden')
-    throw isDenied ? foreignKey(error) : error
+    throw isDenial(error) ? new ForeignKeyError(error.code) : error
   })
+
+const isDenial = (error: unknown): error is RollcallError =>
+  error instanceof RollcallError && (error.code === 'unauthenticated' || error.code === 'forbidden')
 
 const teamOf = async (client: RollcallClient, text: string): Promise<DeveloperId> => {
   const given = parseDeveloperId(text.trim().toLowerCase())

@@ -5,8 +5,8 @@ import { RollcallError } from '@rollcall/client'
 import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { clusterKey, withClusterKey } from './cluster-key.ts'
+import { UsageError } from '../program/failure.ts'
+import { clusterKey, ForeignKeyError, withClusterKey } from './cluster-key.ts'
 
 export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
   texts.map((text) => {
@@ -46,14 +46,6 @@ export const submitDecision = async (
   try {
     return await context.client().decide(signed)
   } catch (error) {
-    throw error instanceof RollcallError && error.code === 'signature_invalid' ? foreignKey(error) : error
+    throw error instanceof RollcallError && error.code === 'signature_invalid' ? new ForeignKeyError(error.code) : error
   }
 }
-
-export const foreignKey = ({ code }: RollcallError): CommandError =>
-  new CommandError({
-    code,
-    exit: EXIT.rejected,
-    message:
-      'the cluster key on this machine belongs to another cluster. Pass --data DIR, the folder with the cluster.key of this one',
-  })

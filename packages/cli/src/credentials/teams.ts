@@ -10,7 +10,6 @@ import {
   type JsonObject,
   quoteText,
   type Signer,
-  teamSeed,
 } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import type { DataOptions } from '../local/data-folder.ts'
@@ -45,7 +44,7 @@ export const teamKey = async (
   options: TeamKeyOptions,
 ): Promise<{ readonly seed: Uint8Array; readonly signer: Signer; readonly id: DeveloperId }> => {
   const cluster = await clusterKey(context, options)
-  const seed = options.fromKey === undefined ? teamSeed(cluster, name) : (await context.key(options.fromKey)).seed
+  const seed = options.fromKey === undefined ? cluster.teamSeed(name) : (await context.key(options.fromKey)).seed
   const signer = nativeSigner(seed)
   return { seed, signer, id: developerIdOf(signer.publicKey) }
 }

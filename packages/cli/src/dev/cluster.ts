@@ -118,7 +118,10 @@ export class Cluster {
     mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
     if (this.#options.fresh) {
       // Other files in the folder belong to the user.
-      removeMatches(this.#dataDir, /^(?:node-\d+(?:\.removed)?|(?:cluster|watcher)\.key|(?:editor|watcher)\.token)$/)
+      removeMatches(
+        this.#dataDir,
+        /^(?:node-\d+(?:\.removed)?|(?:cluster|watcher)\.key|(?:editor|watcher)\.token|handover)$/,
+      )
       removeMatches(this.#dataDir, AGENT_FOLDER)
       for (const file of [OWNER_FILE, SECRET_FILE, SERVER_IDS_FILE]) rmSync(join(this.#dataDir, file), { force: true })
       removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)

@@ -12,6 +12,7 @@ import { call } from '../commands/call.ts'
 import { clusterApply } from '../commands/cluster-apply.ts'
 import { clusterExport } from '../commands/cluster-export.ts'
 import { clusterInvite } from '../commands/cluster-invite.ts'
+import { clusterRekey } from '../commands/cluster-rekey.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { completion } from '../commands/completion.ts'
 import { connect } from '../commands/connect.ts'
@@ -70,6 +71,7 @@ import { teamRemove } from '../commands/team-remove.ts'
 import { teamToken } from '../commands/team-token.ts'
 import { tokenList } from '../commands/token-list.ts'
 import { tokenMint } from '../commands/token-mint.ts'
+import { tokenReplace } from '../commands/token-replace.ts'
 import { tokenRevoke } from '../commands/token-revoke.ts'
 import { tools } from '../commands/tools.ts'
 import { unban } from '../commands/unban.ts'
@@ -118,12 +120,18 @@ export const COMMANDS: Commands = {
       },
     },
     cluster: {
-      about: 'set the policy of the cluster, add nodes and remove them',
-      verbs: { apply: clusterApply, export: clusterExport, invite: clusterInvite, remove: clusterRemove },
+      about: 'set the policy of the cluster, add and remove nodes, and replace its key',
+      verbs: {
+        apply: clusterApply,
+        export: clusterExport,
+        invite: clusterInvite,
+        remove: clusterRemove,
+        rekey: clusterRekey,
+      },
     },
     token: {
-      about: 'create, list and revoke tokens',
-      verbs: { mint: tokenMint, list: tokenList, revoke: tokenRevoke },
+      about: 'create, list, replace and revoke tokens',
+      verbs: { mint: tokenMint, list: tokenList, replace: tokenReplace, revoke: tokenRevoke },
     },
     service: {
       about: 'say who may call a service, approve its tools, restart, create and remove it',

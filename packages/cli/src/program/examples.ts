@@ -10,8 +10,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'cluster apply': ['rollcall cluster apply policy.toml --data ./data', 'rollcall cluster apply policy.toml --check'],
   'cluster export': ['rollcall cluster export --data ./data'],
   'cluster invite': ['rollcall cluster invite --data ./data --address node-a.example.org'],
+  'cluster rekey': [
+    'rollcall cluster rekey --data ./data',
+    'rollcall cluster rekey --data ./data --keep 4f0c9a1e77b2 --out ./new',
+  ],
   'team create': ['rollcall team create payments --data ./data'],
   'team token': ['rollcall team token payments --data ./data --note laptop-7 --expires 90d'],
+  'token replace': ['rollcall token replace 4f0c9a1e77b2 --data ./data --overlap 1d'],
   'token revoke': ['rollcall token revoke 4f0c9a1e77b2 --data ./data --remove-instances'],
   'audit log': ['rollcall audit log --service payments/checkout --since 7d'],
   'token mint': [

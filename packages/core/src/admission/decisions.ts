@@ -1,4 +1,4 @@
-import { type Decision, type SignedDecision, type Subject, sha256, utf8 } from '@rollcall/protocol'
+import { type Decision, type Rekey, type SignedDecision, type Subject, sha256, utf8 } from '@rollcall/protocol'
 import { Policies } from './policies.ts'
 import { ManagedTeams } from './teams.ts'
 import { ClusterTokens } from './tokens.ts'
@@ -22,6 +22,8 @@ export class Decisions {
   readonly tokens: ClusterTokens = new ClusterTokens()
   readonly teams: ManagedTeams = new ManagedTeams()
   readonly policies: Policies = new Policies()
+  /** Present if the key of the cluster has replaced another. */
+  rekey: Rekey | undefined
   readonly #known = new Map<string, SignedDecision>()
   readonly #subjects = new Map<Subject, SubjectState>()
   #aboutSubjects = 0
@@ -39,6 +41,7 @@ export class Decisions {
     this.tokens.apply(decision)
     this.teams.apply(decision)
     this.policies.apply(decision)
+    this.rekey ??= decision.rekey
     this.#digest = undefined
     this.#bans = undefined
     return true

@@ -1,5 +1,16 @@
 /** Decides which features the cluster may use, so that nodes of different versions never disagree about data (V5, V6). */
-import { type Failure, FEATURE_NAMES, FEATURES, type Feature, fail, type NodeId } from '@rollcall/protocol'
+import {
+  type Decision,
+  type Failure,
+  FEATURE_NAMES,
+  FEATURES,
+  type Feature,
+  fail,
+  isBookkeeping,
+  type NodeId,
+  type RuleKey,
+  tokenRevokedBy,
+} from '@rollcall/protocol'
 import type { Notice } from '../engine/effects.ts'
 import type { StoreOp } from '../ports/store.ts'
 import { putFeatures } from '../state/rows.ts'
@@ -43,6 +54,16 @@ export const useFeature = (
   state.usedFeatures.add(feature)
   store.push(putFeatures([...state.usedFeatures]))
   notices.push({ type: 'feature_used', feature })
+}
+
+export const featuresOfDecision = ({ grant, team, policy, rekey }: Decision): readonly Feature[] =>
+  ([grant && 'tokens', team && 'teams', policy && 'policy', (rekey ?? grant?.replaces) && 'keys'] as const).filter(
+    (feature) => feature !== undefined,
+  )
+
+export const featuresOfRule = (rule: RuleKey): readonly Feature[] => {
+  if (isBookkeeping(rule)) return ['rules', 'records']
+  return tokenRevokedBy(rule) === undefined ? ['rules'] : ['rules', 'keys']
 }
 
 /** Returns the features among `names` that this version knows. */

@@ -28,6 +28,8 @@ export interface Member {
   reportMs?: number
   /** Features of the member; undefined if they are unknown (V5). */
   supported?: readonly string[] | undefined
+  /** No status of it has arrived since this node took a handover (C10d). */
+  hasOldKey?: boolean | undefined
   /** Its latest report announced a drain or a stop. */
   isLeaving?: boolean
   /** Process that sent reports before the present one. If it sends another, both are running. */
@@ -128,6 +130,7 @@ export class Members {
     const member = this.#members.get(node) ?? this.add(node, now.monotonicMs)
     member.status = status
     member.name = status.name
+    member.hasOldKey = undefined
     if (member.report?.run !== status.run && isBeforeReports(status)) {
       member.report = undefined
       member.supported = []

@@ -112,7 +112,7 @@ export const flush = (context: StepContext, { isLast }: { readonly isLast: boole
 
 export const saveMember = (
   { store, monotonicMs }: StepContext,
-  { id, heardMs, auditHead, supported, name }: Member,
+  { id, heardMs, auditHead, supported, name, hasOldKey }: Member,
 ): void => {
-  store.push(putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported, name }))
+  store.push(putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported, name, hasOldKey }))
 }

@@ -10,18 +10,11 @@
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
-import {
-  carriesUnknownFields,
-  type Delta,
-  type EntryDelta,
-  isBookkeeping,
-  type NodeId,
-  type Status,
-} from '@rollcall/protocol'
+import { carriesUnknownFields, type Delta, type EntryDelta, type NodeId, type Status } from '@rollcall/protocol'
 import { rejectionOf } from '../admission/rejection.ts'
 import { forgetNode, queueRemovals } from '../admission/removal.ts'
 import { keepUntil, noteUse } from '../admission/unused.ts'
-import { isUsable, knownFeatures, useFeature } from '../cluster/features.ts'
+import { featuresOfDecision, featuresOfRule, isUsable, knownFeatures, useFeature } from '../cluster/features.ts'
 import { dormantEnd, dropDormant, takeDormant } from '../dormant/purge.ts'
 import { processBeat, receiveBeat, receiveSilence } from '../liveness/beats.ts'
 import { changeConnections, receiveSuspicion } from '../liveness/suspicion.ts'
@@ -134,7 +127,7 @@ const receiveReport = (context: StepContext, { peer, report }: Input<'report'>):
 const changeMember = (context: StepContext, id: NodeId, change: () => void): void => {
   const detailsOf = (): string | undefined => {
     const member = context.state.members.get(id)
-    return member === undefined ? undefined : `${member.supported} ${member.name}`
+    return member === undefined ? undefined : `${member.supported} ${member.name} ${member.hasOldKey}`
   }
   const before = detailsOf()
   change()
@@ -152,9 +145,7 @@ const addDecision = (context: StepContext, { decision, changes }: Input<'decisio
   else for (const change of changesOfDecision(context.state, decision)) context.copy(change, decision.issuedAtMs)
   context.state.decisions.add(decision)
   context.store.push(putDecision(decision))
-  if (decision.grant !== undefined) useFeature(context, 'tokens')
-  if (decision.team !== undefined) useFeature(context, 'teams')
-  if (decision.policy !== undefined) useFeature(context, 'policy')
+  for (const feature of featuresOfDecision(decision)) useFeature(context, feature)
   context.durable = true
   context.notices.push({ type: 'decision', decision })
   queueRemovals(context, decision)
@@ -166,8 +157,8 @@ const addRules = (context: StepContext, { rules, changes }: Input<'rules'>): voi
     const replaced = context.state.rules.add(rule)
     if (replaced === undefined) continue
     context.store.push(putRule(rule), ...replaced.map(delRule))
-    useFeature(context, 'rules')
-    if (isBookkeeping(rule)) useFeature(context, 'records')
+    context.state.decisions.tokens.applyRule(rule)
+    for (const feature of featuresOfRule(rule)) useFeature(context, feature)
     if (changes === undefined) context.copy(changeIn(rule), rule.timeMs)
     context.durable = true
   }

@@ -91,6 +91,11 @@ export class Rules {
     return records.sort((one, other) => one.timeMs - other.timeMs).slice(0, surplus)
   }
 
+  /** Returns the changes that no other has replaced. */
+  changes(): readonly SignedRule[] {
+    return [...this.#byId.values()]
+  }
+
   change(id: EntityId): SignedRule | undefined {
     return this.#byId.get(id)
   }

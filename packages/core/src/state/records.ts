@@ -6,6 +6,7 @@ import {
   base16,
   commonSettings,
   fromBase16,
+  type Grant,
   isDeveloperId,
   type NodeId,
   OPEN_SETTINGS,
@@ -27,7 +28,7 @@ import { type Actor, type Change, type Deed, inParts, SALT_BYTES, withinLimits }
 import type { RegistryState } from './state.ts'
 
 /** Only the node that has accepted a decision knows the address of its sender. */
-const KEY_HOLDER: Actor = { subject: CLUSTER_KEY_HOLDER.subject, note: '', address: '' }
+export const KEY_HOLDER: Actor = { subject: CLUSTER_KEY_HOLDER.subject, note: '', address: '' }
 
 /** @param item that of the old record which this one replaces. */
 export const recordOf = (change: Change, item: string = base16(change.salt)): RuleDraft => {
@@ -67,12 +68,11 @@ export const deedsOfDecision = (state: RegistryState, decision: SignedDecision):
   const { kind: action, id: subject, subjects, grant, team } = decision
   if (decision.policy !== undefined)
     return policyDetails(decisions, decision.policy).map((detail) => ({ action, subject, detail }))
+  if (decision.rekey !== undefined) return [{ action, subject }]
   if (team !== undefined) return [{ action, subject, team: team.id, name: team.name }]
   const tokenId = grant === undefined ? decision.tokenId : tokenIdOf(grant.sha256)
-  if (tokenId !== undefined) {
-    const token = grant ?? decisions.tokens.list().find(({ id }) => id === tokenId)
-    return [{ action, subject, team: token?.teams[0], detail: `${tokenId} ${token?.note ?? ''}`.trim() }]
-  }
+  if (tokenId !== undefined)
+    return [{ action, subject, ...aboutToken(tokenId, grant ?? decisions.tokens.get(tokenId)) }]
   return subjects.map((one) => {
     const id = parseEntryId(one)
     if (id !== undefined && isDeveloperId(id)) return { action, subject, team: id, name: id }
@@ -81,6 +81,11 @@ export const deedsOfDecision = (state: RegistryState, decision: SignedDecision):
     return { action, subject, team: named?.developerId, name: named?.name ?? one, detail: named && one }
   })
 }
+
+export const aboutToken = (id: string, token: Grant | undefined): Pick<Deed, 'team' | 'detail'> => ({
+  team: token?.teams[0],
+  detail: [id, token?.note, token?.replaces && `(successor of ${token.replaces.id})`].filter(Boolean).join(' '),
+})
 
 /** Names what differs from the policies that this one replaces. A node that has not got them yet names all of it. */
 const policyDetails = (decisions: Decisions, { replaces, text }: PolicyContent): readonly string[] => {

@@ -27,4 +27,5 @@ export const restoreMember = (state: RegistryState, id: NodeId, row: MemberRow, 
   member.auditHead = row.auditHead
   member.supported = row.supported
   member.name = row.name
+  member.hasOldKey = row.hasOldKey
 }

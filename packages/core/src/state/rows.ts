@@ -147,6 +147,7 @@ export interface MemberRow {
   /** Features of the member; absent if they are unknown. */
   readonly supported?: readonly string[] | undefined
   readonly name?: string | undefined
+  readonly hasOldKey?: boolean | undefined
 }
 
 /** Table `member`. */
@@ -157,7 +158,7 @@ export const putMember = (id: NodeId, row: MemberRow): StoreOp =>
     encode([
       Math.round(Math.min(row.silentMs, Number.MAX_SAFE_INTEGER)),
       row.auditHead === undefined ? null : encodeAuditHead(row.auditHead),
-      [row.supported ?? null, row.name ?? null],
+      [row.supported ?? null, row.name ?? null, ...(row.hasOldKey ? [1] : [])],
     ]),
   )
 
@@ -171,9 +172,10 @@ export const readMemberRow = (value: Uint8Array): Result<MemberRow> =>
     ...(reader.isLast() ? reader.nested('details', readMemberDetails) : {}),
   }))
 
-const readMemberDetails = (reader: Reader): Pick<MemberRow, 'supported' | 'name'> => ({
+const readMemberDetails = (reader: Reader): Pick<MemberRow, 'supported' | 'name' | 'hasOldKey'> => ({
   supported: reader.optional(() => readFeatures(reader, 'features')),
   name: reader.optional(() => reader.text('name', LIMITS.nodeNameCharsMax)),
+  ...(reader.hasMore() && { hasOldKey: reader.uint('has the old key', 1) === 1 }),
 })
 
 /** Table `decision`: the signed bytes. */

@@ -87,7 +87,7 @@ export const tokenCommands = (origin: string): readonly Snippet[] => [
     label: 'Create a token of an admin',
     text: `rollcall token mint --cluster --scope admin --note NOTE --expires 90d --registry ${origin}`,
   },
-  { label: 'Revoke a token', text: `rollcall token revoke ID --cluster --registry ${origin}` },
+  { label: 'Replace a token, and keep its accounts', text: `rollcall token replace ID --registry ${origin}` },
 ]
 
 export const doctorCommand = (id: string, origin: string): string => `rollcall doctor ${id} --registry ${origin}`

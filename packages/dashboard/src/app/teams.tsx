@@ -1,13 +1,16 @@
-/** The managed teams and the tokens of the cluster, to read. Only the cluster key changes them. */
+/** The managed teams and the tokens of the cluster. An admin can revoke a token, and all else needs the cluster key. */
 import type { JSX } from 'preact'
+import { useAction } from './action.tsx'
 import { type Teams, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { tokenCommands } from './commands.ts'
-import { useLive } from './live.ts'
+import { reload, useLive } from './live.ts'
 import { isAdmin } from './login.tsx'
 import { Problem, Section, Snippets } from './parts.tsx'
+import { useQuestion } from './question.tsx'
 import { Revealed } from './revealed.tsx'
 import { Link } from './router.tsx'
+import { outcomeText, send, useMayChange } from './rule-changes.ts'
 import { ownerName } from './service-words.ts'
 import { useFirst } from './some.tsx'
 import { plural } from './words.ts'
@@ -19,6 +22,7 @@ interface Token {
   readonly created_at: string
   readonly expires_at?: string
   readonly expires_soon?: boolean
+  readonly replaced_by?: string
   readonly note: string
 }
 
@@ -45,8 +49,8 @@ export const TeamsPage = (): JSX.Element => {
           {tokens.error === undefined ? null : <Problem error={tokens.error} />}
           {tokens.value === undefined ? null : <TokenTable {...tokens.value} />}
         </Section>
-        <Section title="Create and revoke">
-          <p class="quiet">These commands need the cluster key. Run them on the machine of a node.</p>
+        <Section title="Create and replace">
+          <p class="quiet">These commands need the cluster key. Run them on the machine that has it.</p>
           <Snippets snippets={tokenCommands(NODE_URL)} />
         </Section>
       </div>
@@ -110,15 +114,33 @@ const TeamTable = ({ teams }: Teams): JSX.Element => (
 )
 
 const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
-  if (tokens.length === 0) return <p class="quiet">None.</p>
+  const [mayRevoke, { ask, dialog }, { isRunning, run, result }] = [useMayChange(), useQuestion(), useAction()]
+  const revoke = (id: string, note: string): void =>
+    ask({
+      title: (
+        <>
+          Revoke the token <Revealed text={note} /> ({id})?
+        </>
+      ),
+      text: 'All nodes refuse it from now on, and its connected accounts are deleted. This cannot be undone.',
+      yes: 'Revoke it',
+      onYes: () =>
+        run(async () => {
+          const outcome = await send('POST', '/v1/cluster/revocations', { id })
+          reload()
+          return outcomeText(`Revoked ${id}. Instances that it has registered stay.`, outcome)
+        }),
+    })
   const rows = tokens
     .toReversed()
-    .map(({ id, note, scopes, teams, created_at: created, expires_at: end, expires_soon }) => (
+    .map(({ id, note, scopes, teams, created_at: created, expires_at: end, expires_soon, replaced_by: successor }) => (
       <tr key={id}>
         <th scope="row">
           <Revealed text={note} />{' '}
           {end !== undefined && Date.parse(end) <= Date.now() ? (
             <span class="tag">expired</span>
+          ) : successor ? (
+            <span class="tag">replaced by {successor}</span>
           ) : expires_soon ? (
             <span class="tag warning">expires soon</span>
           ) : null}
@@ -132,7 +154,21 @@ const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
         <td data-label="Expires" title={end}>
           {end === undefined ? 'never' : dayOf(end)}
         </td>
+        {mayRevoke ? (
+          <td>
+            <button type="button" aria-label={`Revoke ${id}`} disabled={isRunning} onClick={() => revoke(id, note)}>
+              Revoke
+            </button>
+          </td>
+        ) : null}
       </tr>
     ))
-  return <Table kind="tokens num" titles={['Note and id', 'Scopes', 'Teams', 'Created', 'Expires']} rows={rows} />
+  const titles = ['Note and id', 'Scopes', 'Teams', 'Created', 'Expires', ...(mayRevoke ? ['Action'] : [])]
+  return (
+    <>
+      {tokens.length === 0 ? <p class="quiet">None.</p> : <Table kind="tokens num" titles={titles} rows={rows} />}
+      {result}
+      {dialog}
+    </>
+  )
 }

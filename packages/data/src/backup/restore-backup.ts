@@ -17,7 +17,7 @@ import { readMemberRow, StoreError } from '@rollcall/core'
 import { readInputFile, syncFolder, writeSecretFile } from '@rollcall/identity/node'
 import { fromUtf8, parseNodeId } from '@rollcall/protocol'
 import { writeRows } from '@rollcall/store-level'
-import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
+import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, HANDOVER_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
 import { KEY_FILE } from '../key.ts'
 import { checkStore } from '../migration/check-store.ts'
 import { BackupError } from './backup-error.ts'
@@ -30,7 +30,7 @@ const BATCH_OPS = 1_000
 /** Leftovers of file systems, earlier restores and migrations. */
 const IGNORED = /^(?:lost\+found|\.restore-[0-9a-f]+|before-restore-[\w-]+|store\.format-[\d.]+)$/
 /** Files that no backup contains. Without them, the restored node could not invite nodes, serve its operator or find newer members. */
-const KEPT: ReadonlySet<string> = new Set([CLUSTER_KEY_FILE, ADMIN_TOKEN_FILE, MEMBERSHIP_FILE])
+const KEPT: ReadonlySet<string> = new Set([CLUSTER_KEY_FILE, ADMIN_TOKEN_FILE, MEMBERSHIP_FILE, HANDOVER_FILE])
 
 export interface RestoreSummary extends BackupSummary {
   /** Directory with the previous data, if there was any. */
@@ -41,7 +41,7 @@ export interface RestoreSummary extends BackupSummary {
 
 /**
  * Restores `file` into `dataDir`, which must be empty. With `replace`, existing data is moved aside and never deleted.
- * The cluster key, the membership file and the admin tokens stay in place.
+ * The cluster key, the handover, the membership file and the admin tokens stay in place.
  * @throws BackupError with any code.
  */
 export const restoreBackup = async (

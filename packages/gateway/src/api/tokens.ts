@@ -1,7 +1,17 @@
-/** `GET /v1/cluster/tokens` lists the tokens of the cluster. Decisions create and revoke them. */
-import { type ClusterToken, expiresSoon } from '@rollcall/core'
-import { isoTime } from '@rollcall/http'
-import { ok, SCOPES } from '@rollcall/protocol'
+/** Lists the tokens of the cluster, and revokes them without the cluster key. Only a decision creates one. */
+import { RuleOutcomeSchema } from '@rollcall/answers'
+import {
+  aboutToken,
+  type ClusterToken,
+  expiresSoon,
+  type Principal,
+  type Registry,
+  type RulePlan,
+  revocationProblem,
+} from '@rollcall/core'
+import { field, inBody, isoTime } from '@rollcall/http'
+import { changeRules, changerDenial } from '@rollcall/module'
+import { logoutKeyOf, ok, type Result, SCOPES, TOKEN_ID_CHARS, TOKEN_SUBJECT } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
@@ -16,6 +26,9 @@ const TokenSchema = Type.Object({
     Type.Boolean({ description: 'True in its last 14 days, or the last fifth of its life if that is shorter.' }),
   ),
   note: Type.String(),
+  replaces: Type.Optional(Type.String({ description: 'Id of the token whose successor this is.' })),
+  replaced_by: Type.Optional(Type.String({ description: 'Id of its successor.' })),
+  first_id: Type.Optional(Type.String({ description: 'Of a successor: the id by which watchers know its caller.' })),
 })
 
 export const tokenRoutes: readonly Route[] = [
@@ -35,7 +48,34 @@ export const tokenRoutes: readonly Route[] = [
     handler: async ({ context }) =>
       ok({ tokens: await Promise.all(context.registry.cluster.tokens.list().map((one) => tokenJson(context, one))) }),
   }),
+  route({
+    id: 'revokeToken',
+    endpoint: 'POST /v1/cluster/revocations',
+    access: 'holder',
+    cost: 'write',
+    served: 'local',
+    body: inBody({ id: field.text(TOKEN_ID_CHARS, { description: 'Id of a token of the cluster.' }) }),
+    docs: {
+      summary: 'Revoke a token of the cluster, at all nodes',
+      description: 'Requires that token itself, or the token or login of an admin of the cluster.',
+      tag: 'node',
+      responses: { 200: RuleOutcomeSchema },
+    },
+    handler: (call) =>
+      changeRules(call, () => revocationOf(call.context.registry, call.request.principal, call.body.id)),
+  }),
 ]
+
+const revocationOf = (registry: Registry, caller: Principal, id: string): Result<RulePlan> => {
+  const [{ tokens }, subject] = [registry.cluster, TOKEN_SUBJECT + id]
+  const isOwn = caller.subject === subject && !caller.isLocal
+  const denial = isOwn ? undefined : changerDenial(registry, caller)
+  if (denial !== undefined) return denial
+  // The caller may be repeating a revocation that had not spread.
+  if (tokens.isRevoked(id)) return ok({ drafts: [], deeds: [] })
+  const deed = { action: 'revoke', subject, ...aboutToken(id, tokens.get(id)) }
+  return revocationProblem(tokens, id) ?? ok({ drafts: [{ ...logoutKeyOf(subject), isOn: true }], deeds: [deed] })
+}
 
 const tokenJson = async (
   { registry, clock }: GatewayContext,
@@ -54,4 +94,6 @@ const tokenJson = async (
   ...(token.expiresAtMs && { expires_at: isoTime(token.expiresAtMs) }),
   ...(expiresSoon(token, clock.wallMs()) && { expires_soon: true }),
   note: token.note,
+  ...(token.replaces && { replaces: token.replaces.id, first_id: token.replaces.firstId }),
+  ...(token.replacedBy && { replaced_by: token.replacedBy.id }),
 })

@@ -35,7 +35,7 @@ export const routeDenial = (
   if (admitsCallers && allows(arrival.principal, 'call')) return undefined
   if (access === 'everyone') return readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
-  if (arrival.forwarded !== undefined && (access === 'admin' || access === 'token' || access === 'team'))
+  if (arrival.forwarded !== undefined && ['admin', 'token', 'team', 'holder'].includes(access))
     return fail('forbidden', 'an edge node cannot pass on the requests of operators; send this one to the node itself')
   return admitsClusterKey && arrival.principal.hasClusterKey ? undefined : denialOf(access, arrival.principal)
 }

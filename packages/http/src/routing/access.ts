@@ -21,6 +21,8 @@ export const ACCESS = {
   admin: [{ adminToken: [] }],
   /** An admin, or a token that may register for a team. The route checks that it is the right team. */
   team: [{ adminToken: [] }],
+  /** Any valid token or login. The route checks what it may do. */
+  holder: [{ adminToken: [] }],
 } as const
 
 export type Access = keyof typeof ACCESS
@@ -42,6 +44,8 @@ export const SECURITY_SCHEMES = {
 export const denialOf = (access: Access, principal: Principal): Failure | undefined => {
   if (access === 'team')
     return principal.teams.some((team) => writesFor(principal, team)) ? undefined : denialOf('admin', principal)
+  if (access === 'holder')
+    return principal.id === ANONYMOUS.id ? (principal.rejection ?? denialOf('admin', principal)) : undefined
   if (access !== 'token' && access !== 'admin') return undefined
   if (allows(principal, access === 'token' ? 'read' : 'admin')) return undefined
   const { rejection } = principal

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { CLUSTER_KEY_FILE, loadSeedFile, readSeedFile, SEED_BYTES, wrongLength } from '@rollcall/data'
-import { nativeSigner } from '@rollcall/identity/node'
-import type { Signer } from '@rollcall/protocol'
+import { decodeText, nativeSigner } from '@rollcall/identity/node'
+import { base16, fromBase16, isJsonObject, parseJsonObject, type Signer, teamSeed } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
 import { seedOfPreSharedKey } from './pre-shared-key.ts'
 
@@ -11,6 +11,11 @@ export class ClusterKeyError extends Error {
     super(message)
     this.name = 'ClusterKeyError'
   }
+}
+
+export interface ClusterKey extends Signer {
+  /** Returns the private key of a team. That of a team which is older than this key cannot derive from it, and is in its file. */
+  teamSeed(name: string): Uint8Array
 }
 
 export interface ClusterKeyFile {
@@ -28,30 +33,61 @@ export const clusterKeyFile = ({ mesh, node }: Config): ClusterKeyFile => {
 }
 
 /** Reads or derives the cluster key. Returns undefined if a file is missing that a node may create. */
-export const readConfiguredKey = async ({ path, isPreShared }: ClusterKeyFile): Promise<Signer | undefined> => {
+export const readConfiguredKey = async ({ path, isPreShared }: ClusterKeyFile): Promise<ClusterKey | undefined> => {
   if (isPreShared !== true) return readClusterKey(path)
   const file = await readSeedFile(path)
   // The value may be the secret itself, so the message does not repeat it.
   if (file === undefined) throw new ClusterKeyError('the file in mesh.psk_file does not exist.')
   const seed = seedOfPreSharedKey(file)
-  if (seed !== undefined) return nativeSigner(seed)
+  if (seed !== undefined) return clusterKeyOf(seed)
   throw new ClusterKeyError(
     `invalid mesh.psk_file ${path}: expected /key/swarm/psk/1.0.0/, /base16/ and 64 hexadecimal digits, a line each.`,
   )
 }
 
 /** Reads the cluster key. Returns undefined if the file is missing. */
-export const readClusterKey = async (path: string): Promise<Signer | undefined> => {
+export const readClusterKey = async (path: string): Promise<ClusterKey | undefined> => {
   const seed = await readSeedFile(path)
   return seed === undefined ? undefined : signerOf(path, seed)
 }
 
 /** Creates the key of a new cluster. Nodes that start at the same time with the same file get the same key. */
-export const createClusterKey = async (path: string): Promise<Signer> => signerOf(path, (await loadSeedFile(path)).seed)
+export const createClusterKey = async (path: string): Promise<ClusterKey> =>
+  signerOf(path, (await loadSeedFile(path)).seed)
 
-const signerOf = (path: string, seed: Uint8Array): Signer => {
-  if (seed.length === SEED_BYTES) return nativeSigner(seed)
+const FORMAT = 1
+
+/** Formats the file of a key that replaces another. The first key of a cluster is only its 32 bytes. */
+export const formatClusterKey = (seed: Uint8Array, teams: ReadonlyMap<string, Uint8Array>): string => {
+  const ofTeams = Object.fromEntries([...teams].map(([name, one]) => [name, base16(one)]))
+  return `${JSON.stringify({ format: FORMAT, cluster_key: base16(seed), team_keys: ofTeams }, undefined, 2)}\n`
+}
+
+const clusterKeyOf = (seed: Uint8Array, teams: ReadonlyMap<string, Uint8Array> = new Map()): ClusterKey => {
+  const signer = nativeSigner(seed)
+  return { ...signer, teamSeed: (name) => teams.get(name) ?? teamSeed(signer, name) }
+}
+
+const signerOf = (path: string, seed: Uint8Array): ClusterKey => {
+  if (seed.length === SEED_BYTES) return clusterKeyOf(seed)
+  const text = decodeText(seed) ?? ''
+  if (text.includes('"cluster_key"')) return parseClusterKey(path, text)
   throw new ClusterKeyError(
     `invalid cluster key ${path}: ${wrongLength(seed)}. Restore it from a copy; no node can join the cluster without it.`,
   )
+}
+
+const parseClusterKey = (path: string, text: string): ClusterKey => {
+  const damaged = (problem: string): never => {
+    throw new ClusterKeyError(`invalid cluster key ${path}: ${problem}. Restore it from a copy.`)
+  }
+  const seedOf = (name: string, digits: unknown): Uint8Array => {
+    const seed = typeof digits === 'string' ? fromBase16(digits) : undefined
+    return seed?.length === SEED_BYTES ? seed : damaged(`${name} is not ${2 * SEED_BYTES} hexadecimal digits`)
+  }
+  const { format, cluster_key: own, team_keys: teams } = parseJsonObject(text) ?? damaged('it is not complete JSON')
+  if (format !== FORMAT || !isJsonObject(teams))
+    return damaged(`expected format ${FORMAT}; a newer version may have written it`)
+  const seeds = Object.entries(teams).map(([name, one]) => [name, seedOf(`the key of the team ${name}`, one)] as const)
+  return clusterKeyOf(seedOf('cluster_key', own), new Map(seeds))
 }

@@ -1,14 +1,21 @@
 /** Determines the key of a node, its cluster, and the certificate that proves its membership (C1, C4). */
 import { join } from 'node:path'
 import type { Log, Store } from '@rollcall/core'
-import { loadNodeKey, MEMBERSHIP_FILE, type NodeKey } from '@rollcall/data'
-import { NativeVerifier } from '@rollcall/identity/node'
-import { certificateCheck, equalBytes, issueCertificate, type NodeId, type Signer } from '@rollcall/protocol'
+import { HANDOVER_FILE, loadNodeKey, MEMBERSHIP_FILE, type NodeKey } from '@rollcall/data'
+import { equalBytes, issueCertificate, type NodeId, type Signer } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
+import { followHandover } from '../rekey/follow-handover.ts'
+import { isValid } from './certificate.ts'
 import { ClusterKeyError, clusterKeyFile, createClusterKey, readConfiguredKey } from './cluster-key.ts'
 import { objectionToFounding } from './founding.ts'
 import type { Invitation } from './invitation.ts'
-import { type Membership, readMembershipFile, readStoredMembership, saveMembership } from './saved-membership.ts'
+import {
+  isAmong,
+  type Membership,
+  readMembershipFile,
+  readStoredMembership,
+  saveMembership,
+} from './saved-membership.ts'
 
 export interface MembershipInit {
   readonly config: Config
@@ -24,14 +31,23 @@ export interface MembershipInit {
  * of one. @throws ClusterKeyError if the node has no cluster and may not create one. @throws NodeKeyError.
  */
 export const establishMembership = async (init: MembershipInit): Promise<{ key: NodeKey; membership: Membership }> => {
-  const { config, store, invitation } = init
+  const { config, store } = init
   const path = join(config.node.dataDir, MEMBERSHIP_FILE)
-  const copies = await readCopies(init, path)
+  const { copies, retiredKeys } = await followHandover(init, await readCopies(init, path))
+  // The invitation of the first start usually stays in the environment, also after its key was replaced.
+  const invitation = init.invitation && !isAmong(retiredKeys, init.invitation.clusterKey) ? init.invitation : undefined
   const { key, granted } =
-    invitation === undefined ? await withoutInvitation(init, copies) : await withInvitation(init, invitation, copies)
+    invitation === undefined
+      ? await withoutInvitation(init, copies, retiredKeys)
+      : await withInvitation(init, invitation, copies)
+  await requireOwnStore({ ...init, invitation }, granted)
   // The file is never older than a store that was restored from a backup.
   const known = copies.findLast((copy) => isSameCluster(copy, granted))?.members ?? []
-  const membership = { ...granted, members: known.filter(({ id }) => id !== key.nodeId) }
+  const membership = {
+    ...granted,
+    ...(retiredKeys.length > 0 && { retiredKeys }),
+    members: known.filter(({ id }) => id !== key.nodeId),
+  }
   await saveMembership(store, path, membership)
   return { key, membership }
 }
@@ -54,6 +70,23 @@ const readCopies = async ({ config, store, invitation, log }: MembershipInit, pa
   return copies
 }
 
+/** Under another key, the node would go on trusting the tokens of the old one, and no peer would take its decisions and rules. */
+const requireOwnStore = async ({ config, store, invitation }: MembershipInit, granted: Grant): Promise<void> => {
+  const stored = await readStoredMembership(store)
+  if (stored === undefined || isSameCluster(stored, granted)) return
+  const source =
+    invitation === undefined ? `the cluster key in ${clusterKeyFile(config).path}` : 'the key of the invitation'
+  for (const table of ['decision', 'rule'] as const)
+    for await (const _ of store.scan(table, { limit: 1 }))
+      throw new ClusterKeyError(
+        [
+          `${source} is not the one that has signed the tokens, teams and rules in ${config.node.dataDir}. Nothing was changed.`,
+          `To replace the cluster key, run \`rollcall cluster rekey\` while the nodes have the old one, and copy its file ${HANDOVER_FILE} into that directory.`,
+          'To move this node to another cluster, start it with an empty data directory.',
+        ].join('\n'),
+      )
+}
+
 const withInvitation = async (
   { config }: MembershipInit,
   { seed, certificate, clusterKey, addresses }: Invitation,
@@ -73,9 +106,17 @@ const withInvitation = async (
 const withoutInvitation = async (
   { config, store, nowMs, log }: MembershipInit,
   copies: readonly Membership[],
+  retiredKeys: readonly Uint8Array[],
 ): Promise<{ key: NodeKey; granted: Grant }> => {
   const keyFile = clusterKeyFile(config)
   let cluster = await readConfiguredKey(keyFile)
+  if (cluster !== undefined && isAmong(retiredKeys, cluster.publicKey)) {
+    const remedy = keyFile.isPreShared
+      ? 'remove the setting mesh.psk_file'
+      : 'delete the file, or put the new key there'
+    log.warn(`the cluster key in ${keyFile.path} was replaced; ${remedy}`)
+    cluster = undefined
+  }
   const isWithoutCluster = cluster === undefined && copies.length === 0
   const objection = isWithoutCluster ? await objectionToFounding(config, store) : undefined
   if (isWithoutCluster && objection === undefined) {
@@ -87,6 +128,10 @@ const withoutInvitation = async (
   const saved = await validCopy(copies, key.nodeId)
   const isOfKey = (copy: Grant): boolean => cluster !== undefined && equalBytes(cluster.publicKey, copy.clusterKey)
   const isLeaving = saved !== undefined && keyFile.isChosen && cluster !== undefined && !isOfKey(saved)
+  if (saved !== undefined && cluster !== undefined && !isOfKey(saved) && !isLeaving)
+    log.warn(
+      `${keyFile.path} is not the key of this cluster, and has no effect; if it comes from \`rollcall cluster rekey\`, this node still needs the file ${HANDOVER_FILE} of that run`,
+    )
   if (saved !== undefined && !isLeaving) return { key, granted: saved }
   if (cluster !== undefined && (keyFile.isChosen || copies.length === 0 || copies.some(isOfKey))) {
     return { key, granted: certifyBy(cluster, key.nodeId, nowMs) }
@@ -114,10 +159,3 @@ const certifyBy = (cluster: Signer, nodeId: NodeId, nowMs: number): Grant => ({
   certificate: issueCertificate(cluster, nodeId, nowMs),
   addresses: [],
 })
-
-const isValid = async ({ clusterKey, certificate }: Grant, nodeId: NodeId): Promise<boolean> => {
-  const check = certificateCheck(clusterKey, nodeId, certificate)
-  const [message] = check?.messages ?? []
-  if (check === undefined || message === undefined) return false
-  return new NativeVerifier().verify(check.publicKey, message, check.signature)
-}

@@ -1,14 +1,16 @@
-import type { Store } from '@rollcall/core'
+import type { Store, StoreOp } from '@rollcall/core'
 import { readTextFile, writeSecretFile } from '@rollcall/identity/node'
 import type { KnownPeer } from '@rollcall/mesh-libp2p'
 import {
   CERTIFICATE_BYTES,
   decodeWith,
   encode,
+  equalBytes,
   jsonProblem,
   LIMITS,
   PUBLIC_KEY_BYTES,
   parseNodeId,
+  RETIRED_KEYS_MAX,
   utf8,
 } from '@rollcall/protocol'
 import { isMultiaddr } from '../config/index.ts'
@@ -19,6 +21,8 @@ export interface Membership {
   /** Public key of the cluster. */
   readonly clusterKey: Uint8Array
   readonly certificate: Uint8Array
+  /** The keys that this one has replaced. The node never goes back to one of them (C10e). */
+  readonly retiredKeys?: readonly Uint8Array[]
   /** Nodes to connect to, from the invitation. */
   readonly addresses: readonly string[]
   /** The other members. */
@@ -30,8 +34,10 @@ export interface Membership {
 const FORMAT = 1
 const MEMBERSHIP_KEY = utf8('membership')
 const MEMBERS_KEY = utf8('member_addresses')
-const ROW_BYTES_MAX = 8_192
-/** Room for `LIMITS.membersMax` members with eight long addresses each. */
+const ROW_BYTES_MAX = 64 * 1024
+
+export const isAmong = (keys: readonly Uint8Array[] | undefined, key: Uint8Array): boolean =>
+  keys?.some((one) => equalBytes(one, key)) === true
 
 /** @throws ClusterKeyError if the row is damaged. */
 export const readStoredMembership = async (store: Store): Promise<Membership | undefined> => {
@@ -41,6 +47,11 @@ export const readStoredMembership = async (store: Store): Promise<Membership | u
     clusterKey: reader.bytesExactly('cluster key', PUBLIC_KEY_BYTES),
     certificate: reader.bytesExactly('certificate', CERTIFICATE_BYTES),
     addresses: readAddresses(reader),
+    ...(reader.hasMore() && {
+      retiredKeys: reader.list('retired keys', RETIRED_KEYS_MAX, (items) =>
+        items.bytesExactly('key', PUBLIC_KEY_BYTES),
+      ),
+    }),
   }))
   if (!decoded.ok) throw new ClusterKeyError(`damaged membership in the store: ${decoded.message}`)
   const members = await store.get('meta', MEMBERS_KEY)
@@ -66,6 +77,9 @@ export const readMembershipFile = async (path: string): Promise<Membership | { p
       certificate: bytesOf('certificate', file.certificate, CERTIFICATE_BYTES),
       addresses,
       members: membersOf(file.members),
+      ...(Array.isArray(file.retired_keys) && {
+        retiredKeys: file.retired_keys.map((key) => bytesOf('retired_keys', key, PUBLIC_KEY_BYTES)),
+      }),
       ...(typeof file.listen === 'string' && isMultiaddr(file.listen) && { listen: file.listen }),
     }
   } catch (error) {
@@ -75,23 +89,26 @@ export const readMembershipFile = async (path: string): Promise<Membership | { p
   }
 }
 
+export const membershipRows = ({ clusterKey, certificate, addresses, retiredKeys, members }: Membership): StoreOp[] => {
+  const own = encode([clusterKey, certificate, addresses, ...(retiredKeys ? [retiredKeys] : [])])
+  return [
+    { kind: 'put', table: 'meta', key: MEMBERSHIP_KEY, value: own },
+    { kind: 'put', table: 'meta', key: MEMBERS_KEY, value: utf8(JSON.stringify(members.slice(0, LIMITS.membersMax))) },
+  ]
+}
+
 /** Writes both copies, each atomically. The lock of the store keeps other processes from the file. */
 export const saveMembership = async (store: Store, path: string, membership: Membership): Promise<void> => {
   const { clusterKey, certificate, addresses } = membership
   const members = membership.members.slice(0, LIMITS.membersMax)
-  await store.write(
-    [
-      { kind: 'put', table: 'meta', key: MEMBERSHIP_KEY, value: encode([clusterKey, certificate, addresses]) },
-      { kind: 'put', table: 'meta', key: MEMBERS_KEY, value: utf8(JSON.stringify(members)) },
-    ],
-    { durable: true },
-  )
+  await store.write(membershipRows(membership), { durable: true })
   const content = {
     format: FORMAT,
     cluster_public_key: Buffer.from(clusterKey).toString('base64url'),
     certificate: Buffer.from(certificate).toString('base64url'),
     addresses,
     members,
+    retired_keys: membership.retiredKeys?.map((key) => Buffer.from(key).toString('base64url')),
     listen: membership.listen,
   }
   await writeSecretFile(path, `${JSON.stringify(content, undefined, 2)}\n`, { overwrite: true, isOnlyWriter: true })

@@ -1,11 +1,20 @@
-import { type Decision, type Signer, signDecision } from '@rollcall/protocol'
+import { join } from 'node:path'
+import { MEMBERSHIP_FILE } from '@rollcall/data'
+import { type Decision, signDecision } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { ClusterKeyError, clusterKeyFile, readConfiguredKey } from './cluster-key.ts'
+import { type ClusterKey, ClusterKeyError, clusterKeyFile, readConfiguredKey } from './cluster-key.ts'
+import { isAmong, readMembershipFile } from './saved-membership.ts'
 
-/** Reads the cluster key of this machine. @throws ClusterKeyError if it is missing. */
-export const requireClusterKey = async (config: Config): Promise<Signer> => {
+/** Reads the cluster key of this machine. @throws ClusterKeyError if it is missing, or if its node knows that it was replaced. */
+export const requireClusterKey = async (config: Config): Promise<ClusterKey> => {
   const file = clusterKeyFile(config)
   const cluster = await readConfiguredKey(file)
+  const saved = await readMembershipFile(join(config.node.dataDir, MEMBERSHIP_FILE))
+  const retiredKeys = saved !== undefined && 'retiredKeys' in saved ? saved.retiredKeys : []
+  if (cluster !== undefined && isAmong(retiredKeys, cluster.publicKey))
+    throw new ClusterKeyError(
+      `the cluster key in ${file.path} was replaced. Pass the folder of the new cluster.key as --data, or name the file in mesh.cluster_key_file.`,
+    )
   if (cluster !== undefined) return cluster
   throw new ClusterKeyError(
     `no cluster key at ${file.path}. Run this command on the machine that created the cluster, and pass --data DIR, the folder with its cluster.key, or --config FILE if the configuration names the key.`,

@@ -7,9 +7,13 @@ import {
   type ClusterView,
   type Comparison,
   type Confirmation,
+  type Control,
   deedsOfDecision,
+  featureProblem,
   type History,
+  isBeforeReports,
   isRefused,
+  type Member,
   type Mesh,
   type NodeUse,
   type NodeView,
@@ -30,10 +34,12 @@ import {
   recordIn,
   type SignedDecision,
 } from '@rollcall/protocol'
+import type { ChangeLog } from '../engine/change-log.ts'
 import type { QueueSelection } from '../engine/inbox.ts'
 import type { Loop } from '../engine/loop.ts'
 import type { ClusterHealth } from '../replication/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
+import { digestOfRules } from '../replication/rule-sync.ts'
 import type { Projection } from '../search/projection.ts'
 import { problemOfDecision } from './decision-problem.ts'
 import { asDecider, changeOf } from './deeds.ts'
@@ -53,6 +59,7 @@ export interface ClusterServiceInit {
   readonly policy: Cluster['policy']
   readonly health: ClusterHealth
   readonly history: History
+  readonly changes: Pick<ChangeLog, 'arrivalsMs'>
   readonly readiness: Readiness
   readonly projection: Pick<Projection, 'isBuilt'>
   readonly views: Views
@@ -63,6 +70,8 @@ const REVOCATION_NOT_STORED = fail(
   'storage_unavailable',
   'the disk of this node is full or faulty. The node refuses the token already, and the revocation may still be applied when the disk works again. Until then the others do not learn of it, and a restart loses it; send it to another node',
 )
+
+const AT_EDGE = fail('forbidden', 'an edge node logs no decisions; send this request to a full node', { mode: 'edge' })
 
 /** Entities whose status is compared, because it changed last. */
 const RECENT_MAX = 50
@@ -83,6 +92,7 @@ export class ClusterService implements Cluster {
     this.policy = init.policy
     this.tokens = {
       find: (sha256) => tokens.find(sha256),
+      get: (id) => tokens.get(id),
       isRevoked: (id) => init.peers.decisions.isRevoked(id),
       list: () => tokens.list(),
       noteUse: (token) => init.health.tokenUse.note(token),
@@ -183,13 +193,33 @@ export class ClusterService implements Cluster {
   }
 
   knowsRevocations(): boolean {
+    const { state } = this.#init
+    return this.#isUpToDate((member) => hasDecisionsOf(state, member) && hasRulesOf(state, member))
+  }
+
+  hasAllDecisions(): boolean {
+    return this.#isUpToDate((member) => hasDecisionsOf(this.#init.state, member))
+  }
+
+  #isUpToDate(hasAllOf: (member: Member) => boolean): boolean {
     const { state, readiness } = this.#init
     if (state.ready) return readiness.hasCaughtUp
     // The status of an edge node says ready from its start, so it counts only where there is no other full node.
     const members = [...state.members.all()]
     const full = members.filter(({ id }) => !state.isEdge(id))
-    return (full.length > 0 ? full : members).some(
-      ({ status }) => status?.ready === true && equalBytes(status.decisions, state.decisions.digest),
+    return (full.length > 0 ? full : members).some(hasAllOf)
+  }
+
+  control(): Result<Control> {
+    const { state, clusterKey, readiness, changes } = this.#init
+    // Nothing that a thief can cause may refuse the review, such as the removal of this node, or an old member.
+    const problem = state.isEdge() ? AT_EDGE : state.isNew ? readiness.rejectsReads() : undefined
+    const doubts = [readiness.rejectsReads(), featureProblem(state, 'keys')].flatMap((one) => one?.message ?? [])
+    // A decision is in memory before its link is on disk.
+    const arrivalsMs = (): ReturnType<Control['arrivalsMs']> => this.#isStored('both').then(() => changes.arrivalsMs())
+    return (
+      problem ??
+      ok({ clusterKey, decisions: [...state.decisions.all()], rules: state.rules.changes(), doubts, arrivalsMs })
     )
   }
 
@@ -220,3 +250,11 @@ export class ClusterService implements Cluster {
     return (await this.#isStored('clients')) ? ok(node) : readiness.unfinishedWrite()
   }
 }
+
+const hasDecisionsOf = ({ decisions }: RegistryState, { status }: Member): boolean =>
+  status?.ready === true && equalBytes(status.decisions, decisions.digest)
+
+const hasRulesOf = (state: RegistryState, { status, report }: Member): boolean =>
+  report === undefined
+    ? status !== undefined && isBeforeReports(status)
+    : report.rules.length === 0 || equalBytes(report.rules, digestOfRules(state))

@@ -1,4 +1,4 @@
-import { featureProblem, type RegistryState } from '@rollcall/core'
+import { featureProblem, type RegistryState, revocationProblem } from '@rollcall/core'
 import {
   type Failure,
   fail,
@@ -24,20 +24,20 @@ export const problemOfDecision = (
   // It would also void what its subjects sign later, and it cannot be taken back.
   if (decision.issuedAtMs > nowMs + state.settings.skewMs)
     return fail('clock_skew', 'the decision is dated in the future: correct the clock of the machine that signed it')
-  if (decision.tokenId !== undefined) {
-    if (tokens.list().some(({ id }) => id === decision.tokenId)) return undefined
-    const revoked = tokens.isRevoked(decision.tokenId)
-    const cause = revoked ? 'it is revoked already' : 'see `rollcall token list --cluster`'
-    return fail('not_found', `the cluster has no token ${decision.tokenId}; ${cause}`, { revoked })
-  }
+  if (decision.rekey !== undefined)
+    return fail('validation_failed', 'a node takes a new cluster key only at its start, from a handover file')
+  if (decision.tokenId !== undefined) return revocationProblem(tokens, decision.tokenId)
   if (decision.grant === undefined)
     return decisions.aboutSubjects < LIMITS.decisionsMax
       ? ((decision.team && featureProblem(state, 'teams')) ??
           (decision.policy && policyProblem(state, decision.policy)))
       : fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
   return tokens.size < LIMITS.tokensMax
-    ? featureProblem(state, 'tokens')
-    : fail('forbidden', `this cluster has minted ${LIMITS.tokensMax} tokens, the maximum; use access.issuers for more`)
+    ? featureProblem(state, decision.grant.replaces === undefined ? 'tokens' : 'keys')
+    : fail(
+        'forbidden',
+        `this cluster has minted ${LIMITS.tokensMax} tokens, the maximum; use access.issuers for more, or drop the ended ones with \`rollcall cluster rekey\``,
+      )
 }
 
 const policyProblem = (state: RegistryState, { replaces, text }: PolicyContent): Failure | undefined => {

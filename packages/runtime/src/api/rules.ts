@@ -2,6 +2,7 @@
 import {
   type Clock,
   featureProblem,
+  featuresOfRule,
   isUsable,
   type Random,
   type RegistryState,
@@ -15,7 +16,6 @@ import {
   decodeRule,
   type Failure,
   fail,
-  isBookkeeping,
   type MemberSigner,
   ok,
   type Result,
@@ -107,7 +107,8 @@ export class RuleService implements RuleBook {
     if (!planned.ok) return planned
     const { drafts, deeds } = planned.value
     if (drafts.length === 0) return ok(undefined)
-    const problem = featureProblem(state, drafts.some(isBookkeeping) ? 'records' : 'rules') ?? this.excessOf(drafts)
+    const features = [...new Set(drafts.flatMap(featuresOfRule))]
+    const problem = features.map((one) => featureProblem(state, one)).findLast(Boolean) ?? this.excessOf(drafts)
     if (problem !== undefined) return problem
     const rules: SignedRule[] = []
     const changes = deeds.flatMap((deed) => changeOf(deed, context, random) ?? [])

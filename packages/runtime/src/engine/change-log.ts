@@ -21,6 +21,8 @@ import {
   parseDeveloperId,
   type Reader,
   slugOf,
+  TOKEN_SUBJECT,
+  tokenIdIn,
   utf8,
 } from '@rollcall/protocol'
 import { keepsRegistered } from './keeps-registered.ts'
@@ -101,6 +103,20 @@ export class ChangeLog {
     }
   }
 
+  /** Returns when this node first logged each decision and each member, by id. */
+  async arrivalsMs(): Promise<ReadonlyMap<string, number>> {
+    const [arrivals, mark] = [new Map<string, number>(), utf8(CHANGE_KIND)]
+    let read = 0
+    for await (const [, row] of this.#init.store.scan('audit', { reverse: true })) {
+      if (++read % SLICE === 0) await this.#pause(0)
+      const link = contains(row, mark) ? readLinkRow(row) : undefined
+      if (link?.ok !== true) continue
+      const { subject, to, atMs } = link.value.fact
+      if (to === 'admit' || this.#init.state.decisions.has(subject)) arrivals.set(subject, atMs)
+    }
+    return arrivals
+  }
+
   /** Answers a peer. */
   async answer(body: Uint8Array): Promise<Uint8Array> {
     const filter = decodeWith('changes request', body, REQUEST_BYTES_MAX, readFilter)
@@ -145,7 +161,7 @@ export class ChangeLog {
 
   async #scan(filter: Scan, endMs: number): Promise<Found> {
     const { store, clock } = this.#init
-    const mark = utf8(filter.registeredBy ?? CHANGE_KIND)
+    const marks = (filter.registeredBy === undefined ? [CHANGE_KIND] : this.#actorsOf(filter.registeredBy)).map(utf8)
     const newest = new NewestRows(filter.limit, ANSWER_BYTES)
     let read = 0
     let oldest: Uint8Array | undefined
@@ -155,7 +171,7 @@ export class ChangeLog {
       if (isSliceEnd) await this.#pause(0)
       if (isSliceEnd && clock.monotonicMs() > endMs) return { rows: newest.rows, isCut: true }
       // Most links are about heartbeats, and decoding takes longer than reading.
-      if (!isSliceEnd && !contains(row, mark)) continue
+      if (!isSliceEnd && !marks.some((mark) => contains(row, mark))) continue
       const link = readLinkRow(row)
       if (!link.ok) return { rows: newest.rows, isCut: true }
       const { fact } = link.value
@@ -173,8 +189,16 @@ export class ChangeLog {
   #lacksRegistrations(oldest: Uint8Array, { registeredBy, sinceMs }: ChangeFilter): boolean {
     const link = readLinkRow(oldest)
     if (registeredBy === undefined || !link.ok || link.value.number === 1) return false
-    const createdAtMs = this.#init.state.decisions.tokens.createdAtMs(registeredBy.replace(/^token:/, ''))
-    return link.value.fact.atMs > Math.max(sinceMs, createdAtMs ?? 0)
+    const { tokens } = this.#init.state.decisions
+    const createdAtMs = this.#actorsOf(registeredBy).map((one) => tokens.get(tokenIdIn(one) ?? '')?.createdAtMs ?? 0)
+    return link.value.fact.atMs > Math.max(sinceMs, Math.min(...createdAtMs))
+  }
+
+  /** A token has the instances of those that it has replaced. */
+  #actorsOf(subject: string): readonly string[] {
+    const id = tokenIdIn(subject)
+    const ids = id === undefined ? undefined : this.#init.state.decisions.tokens.withPredecessors(id)
+    return ids?.map((one) => TOKEN_SUBJECT + one) ?? [subject]
   }
 
   #matches(link: AuditLink, { team, name, registeredBy }: ChangeFilter): boolean {
@@ -184,7 +208,10 @@ export class ChangeLog {
     const isOfWholeTeam = team !== undefined && change.name === team
     if (name !== undefined && !isOfWholeTeam && !isSameName(change.name ?? '', name)) return false
     if (registeredBy === undefined) return true
-    return change.actor.subject === registeredBy && keepsRegistered(this.#init.state, change, fact.changedAtMs)
+    return (
+      this.#actorsOf(registeredBy).includes(change.actor.subject) &&
+      keepsRegistered(this.#init.state, change, fact.changedAtMs)
+    )
   }
 
   /** A policy file sets the rules of a new team before the team exists, so their records have TEAM/NAME and no id. */

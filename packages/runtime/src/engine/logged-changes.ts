@@ -1,6 +1,6 @@
 /** Orders the changes in audit chains by when they were made, and shows each once although all full nodes may have it (A3). */
 import { type AuditFact, COPY, type LoggedChange, readLinkRow } from '@rollcall/core'
-import { WALL_MS_MAX } from '@rollcall/protocol'
+import { base16, DECISION_KINDS, WALL_MS_MAX } from '@rollcall/protocol'
 
 interface Logged {
   readonly change: LoggedChange
@@ -18,9 +18,11 @@ export const loggedIn = (row: Uint8Array, node: LoggedChange['node']): Logged | 
   const { change, fact, number } = link.value
   // A peer could send a time that no date can hold.
   const atMs = Math.min(timeOfChange(fact), WALL_MS_MAX)
+  // The subject of a decision is its id, which changes when a new cluster key signs it again.
+  const subject = DECISION_KINDS.some((kind) => kind === fact.to) ? '' : fact.subject
   return {
     change: { ...change, atMs, node, link: number, isCopy: fact.from === COPY },
-    key: `${fact.to} ${fact.subject} ${fact.changedAtMs}`,
+    key: `${fact.to} ${subject} ${fact.changedAtMs}`,
   }
 }
 
@@ -28,9 +30,13 @@ export const loggedIn = (row: Uint8Array, node: LoggedChange['node']): Logged | 
 export const withoutRepeats = (all: readonly Logged[]): LoggedChange[] => {
   const originals = new Set(all.flatMap(({ change, key }) => (change.isCopy ? [] : key)))
   const copiers = new Map(all.toReversed().map(({ change, key }) => [key, change.node.id]))
-  return all.flatMap(({ change, key }) =>
-    !change.isCopy || (!originals.has(key) && copiers.get(key) === change.node.id) ? change : [],
+  const shown = all.filter(
+    ({ change, key }) => !change.isCopy || (!originals.has(key) && copiers.get(key) === change.node.id),
   )
+  // Several nodes can carry one record over to a new cluster key, and a node then copies it from each.
+  const idOf = ({ change: { isCopy, salt, name, detail }, key }: Logged, at: number): unknown =>
+    isCopy ? `${key} ${base16(salt)} ${name} ${detail}` : at
+  return [...new Map(shown.map((one, at) => [idOf(one, at), one.change])).values()]
 }
 
 /** Collects the newest changes of a chain that is read from its end. */

@@ -74,7 +74,9 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
   }
   for await (const [, value] of init.store.scan('rule')) {
     const rule = okOrLogged(decodeRule(value), init.log)
-    if (rule !== undefined) state.rules.add(rule)
+    if (rule === undefined) continue
+    state.rules.add(rule)
+    state.decisions.tokens.applyRule(rule)
   }
   queueVoid(state)
   for await (const [, value] of init.store.scan('audit', { reverse: true, limit: 1 })) {

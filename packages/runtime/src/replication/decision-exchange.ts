@@ -16,7 +16,10 @@ import {
   fail,
   fromBase16,
   isUnknownKind,
+  mayCarryOver,
   type NodeId,
+  ok,
+  type Rekey,
   type Result,
   type SignedDecision,
 } from '@rollcall/protocol'
@@ -46,6 +49,8 @@ const REQUEST_BYTES_MAX: number = 64 + ALL_DECISIONS_MAX * (ID_BYTES + 1)
 const ANSWER_BYTES = 256 * 1024
 const ANSWER_BYTES_MAX: number = ANSWER_BYTES + DECISION_BYTES_MAX + 1024
 
+const FOREIGN = fail('signature_invalid', 'the decision is not signed with the key of this cluster')
+
 export class DecisionExchange {
   readonly #init: DecisionExchangeInit
   readonly #running = new Map<NodeId, Promise<boolean>>()
@@ -55,6 +60,8 @@ export class DecisionExchange {
   readonly #queued = new Set<string>()
   /** Tokens that verified decisions revoke, whether or not the engine has applied them. */
   readonly #revoked = new Set<string>()
+  /** A verified one, whether or not the engine has applied it. */
+  #rekey: Rekey | undefined
 
   constructor(init: DecisionExchangeInit) {
     this.#init = init
@@ -75,26 +82,44 @@ export class DecisionExchange {
     problem?: Failure,
     changes?: () => readonly Change[],
   ): Promise<Result<SignedDecision>> {
-    const { state, clusterKey, signatures, submit, settled } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
-    if (!(await signatures.verify(decisionCheck(clusterKey, decision.value)))) {
-      return fail('signature_invalid', 'the decision is not signed with the key of this cluster')
-    }
-    if (problem !== undefined) return problem
+    if (!(await this.#isSignedBy(this.#init.clusterKey, decision.value))) return FOREIGN
+    return problem ?? this.#queue(decision.value, changes)
+  }
+
+  /** Only a peer can pass on a restriction that it has carried over from the retired key (C10c). */
+  async #submitFetched(bytes: Uint8Array): Promise<Result<SignedDecision>> {
+    const taken = await this.submit(bytes)
+    const rekey = this.#rekey ?? this.#init.state.decisions.rekey
+    const [retired] = rekey?.retiredKeys ?? []
+    if (taken !== FOREIGN || rekey === undefined || retired === undefined) return taken
+    const decision = decodeDecision(bytes)
+    return decision.ok && mayCarryOver(rekey, decision.value) && (await this.#isSignedBy(retired, decision.value))
+      ? this.#queue(decision.value)
+      : taken
+  }
+
+  #isSignedBy(key: Uint8Array, decision: SignedDecision): ReturnType<SignatureVerifier['verify']> {
+    return this.#init.signatures.verify(decisionCheck(key, decision))
+  }
+
+  #queue(decision: SignedDecision, changes?: () => readonly Change[]): Result<SignedDecision> {
+    const { state, submit, settled } = this.#init
     if (state.decisions.size >= ALL_DECISIONS_MAX) {
       return fail('rate_limited', `this cluster has ${ALL_DECISIONS_MAX} decisions, the maximum`)
     }
-    const { id, tokenId } = decision.value
+    const { id, tokenId, rekey } = decision
+    this.#rekey ??= rekey
     // Comes first, because a failing store also fills the queue.
     if (tokenId !== undefined) this.#revoked.add(tokenId)
-    if (this.#queued.has(id)) return decision
-    if (!submit({ type: 'decision', decision: decision.value, changes: changes?.() })) {
+    if (this.#queued.has(id)) return ok(decision)
+    if (!submit({ type: 'decision', decision, changes: changes?.() })) {
       return fail('storage_unavailable', 'queue full; the decision was not applied, retry later')
     }
     this.#queued.add(id)
     void settled('clients').then(() => this.#queued.delete(id))
-    return decision
+    return ok(decision)
   }
 
   /**
@@ -133,8 +158,11 @@ export class DecisionExchange {
     let bytes = 0
     const { decisions } = this.#init.state
     // The policies that count come first, or a node that catches up would follow each earlier one for a moment.
-    const rankOf = ({ id, issuedAtMs }: SignedDecision): number =>
-      decisions.policies.current.some((one) => one.id === id) ? -1 : issuedAtMs
+    // Only the names of the retired keys precede them, because a policy can have been carried over.
+    const rankOf = ({ id, issuedAtMs, rekey }: SignedDecision): number => {
+      if (rekey !== undefined) return -2
+      return decisions.policies.current.some((one) => one.id === id) ? -1 : issuedAtMs
+    }
     const unknown = [...decisions.all()].filter(({ id }) => !known.has(id))
     for (const decision of unknown.sort((one, other) => rankOf(one) - rankOf(other))) {
       if (bytes > ANSWER_BYTES) break
@@ -155,11 +183,14 @@ export class DecisionExchange {
       reader.list('decisions', ALL_DECISIONS_MAX, (items) => items.bytes('decision', DECISION_BYTES_MAX)),
     )
     if (!found.ok) throw new Error(found.message)
+    const [first] = found.value
+    const leading = first && decodeDecision(first)
+    if (leading?.ok && leading.value.rekey !== undefined) await this.submit(leading.value.bytes)
     let isQueueFull = false
     for (let at = 0; at < found.value.length; at += TAKEN_AT_ONCE) {
       const part = found.value.slice(at, at + TAKEN_AT_ONCE)
       // A full queue must not hide the revocations that follow. The next comparison requests the decision again.
-      for (const taken of await Promise.all(part.map((bytes) => this.submit(bytes)))) {
+      for (const taken of await Promise.all(part.map((bytes) => this.#submitFetched(bytes)))) {
         if (taken.ok || isUnknownKind(taken)) continue
         if (taken.code !== 'storage_unavailable') throw new Error(taken.message)
         isQueueFull = true

@@ -37,7 +37,8 @@ export class TokenUse {
     const { tokens } = this.#state.decisions
     const nowMs = this.#clock.wallMs()
     for (const [token, seenMs] of this.#seenMs) {
-      const hasEnded = (token.expiresAtMs ?? 0) <= nowMs || tokens.isRevoked(token.id)
+      // A token that gets a successor becomes another object, with another end.
+      const hasEnded = (token.expiresAtMs ?? 0) <= nowMs || tokens.isRevoked(token.id) || tokens.get(token.id) !== token
       if (hasEnded || nowMs - seenMs > IN_USE_MS) this.#seenMs.delete(token)
     }
     return [...this.#seenMs.keys()]
@@ -55,7 +56,7 @@ export class TokenUse {
         return { kind: 'token_expiring', nodes: [self], text }
       })
     if (tokens.size < MINTED_SHARE * LIMITS.tokensMax) return warnings
-    const text = `the cluster has minted ${tokens.size} of the ${LIMITS.tokensMax} tokens that it can ever mint; let people and jobs log in instead (access.issuers)`
+    const text = `the cluster has minted ${tokens.size} of the ${LIMITS.tokensMax} tokens that it can ever mint with this key; let people and jobs log in instead (access.issuers), or drop the ended ones with \`rollcall cluster rekey\``
     return [...warnings, { kind: 'token_limit', nodes: [self], text }]
   }
 }

@@ -28,6 +28,7 @@ export const warningsOf = (node: Node): readonly ClusterWarning[] =>
     otherClocks,
     otherAccess,
     refusedNodes,
+    waitingHandovers,
     waitingFeatures,
     localData,
     searchModels,
@@ -88,6 +89,13 @@ const refusedNodes = (node: Node): ClusterWarning[] =>
     const text = `${named(node, member.id)} is refused: ${version} does not support ${lacked.join(' and ')}, which this cluster uses; upgrade it`
     return [{ kind: 'node_refused', nodes: [member.id], text }]
   })
+
+const waitingHandovers = (node: Node): ClusterWarning[] => {
+  const nodes = [...node.state.members.all()].flatMap(({ id, hasOldKey }) => (hasOldKey ? id : []))
+  const names = nodes.map((id) => named(node, id)).join(', ')
+  const text = `the cluster key was replaced, and the old one may still count at ${names}; restart each with the same handover file as this node, or remove it`
+  return nodes.length === 0 ? [] : [{ kind: 'handover_waiting', nodes, text }]
+}
 
 const waitingFeatures = (node: Node): ClusterWarning[] => {
   const { members } = node.state

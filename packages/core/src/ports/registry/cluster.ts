@@ -8,6 +8,7 @@ import type {
   Result,
   SignedAuditHead,
   SignedDecision,
+  SignedRule,
 } from '@rollcall/protocol'
 import type { Ban } from '../../admission/decisions.ts'
 import type { ManagedTeams } from '../../admission/teams.ts'
@@ -41,7 +42,7 @@ export interface Cluster {
   /** Waits a moment for the connected nodes to store all decisions that this node has. */
   confirmation(): Promise<Confirmation>
   readonly policy: ClusterPolicy
-  readonly tokens: Pick<ClusterTokens, 'find' | 'isRevoked' | 'list'> & {
+  readonly tokens: Pick<ClusterTokens, 'find' | 'get' | 'isRevoked' | 'list'> & {
     /** Notes that a request had this token, so that the node warns before it expires. */
     noteUse(token: ClusterToken): void
     /** Returns the tokens that expire soon, and that this node or a connected one has seen lately. */
@@ -52,8 +53,10 @@ export interface Cluster {
   developerOfKey(publicKey: Uint8Array): DeveloperId
   /** Returns true if the operator has removed or banned a developer since this time. */
   voids(developer: DeveloperId, timeMs: number): boolean
-  /** False after a start, until this node is ready or has the decisions of a ready peer. It may lack revocations. */
+  /** False after a start, until this node is ready or has the decisions and rules of a ready peer. It may lack revocations. */
   knowsRevocations(): boolean
+  /** Returns all that the cluster key has signed or admitted, as this node has it. */
+  control(): Result<Control>
   isClusterKey(publicKey: Uint8Array): boolean
   /** Returns true for another node of the cluster. */
   isMember(node: NodeId): boolean
@@ -64,6 +67,17 @@ export interface Cluster {
    * with `validation_failed` for one that is not dead.
    */
   forget(node: NodeId): Promise<Result<NodeId>>
+}
+
+/** What a new cluster key must sign again (C10a). */
+export interface Control {
+  readonly clusterKey: Uint8Array
+  readonly decisions: readonly SignedDecision[]
+  readonly rules: readonly SignedRule[]
+  /** Why this node may lack something, or a member could not take a handover. */
+  readonly doubts: readonly string[]
+  /** Finds when this node first logged a decision or a member, by its id. Unlike a decision's date, a thief cannot choose that. */
+  arrivalsMs(): Promise<ReadonlyMap<string, number>>
 }
 
 /** How far a change has spread (C3c). */
@@ -155,6 +169,8 @@ export const WARNING_KINDS = {
   access_differs: false,
   /** This node has issuers or grants that the policy of the cluster lacks. */
   settings_ignored: false,
+  /** The cluster key was replaced, and a member has not come back with the new one. */
+  handover_waiting: true,
 } as const
 
 export interface ClusterWarning {

@@ -1,0 +1,204 @@
+import { mkdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { RollcallError } from '@rollcall/client'
+import { readTextFile, writeSecretFile } from '@rollcall/identity/node'
+import type { ClusterKey, ControlJson, Review } from '@rollcall/node'
+import { parseTeamToken } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { adminToken } from '../credentials/admin-token.ts'
+import { clusterKey, withKeyOrToken } from '../credentials/cluster-key.ts'
+import { withOwnKey } from '../credentials/cluster-tokens.ts'
+import { tokensIn, withoutComments } from '../credentials/token-text.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { collect, words } from '../program/options.ts'
+import { readControl } from '../rekey/read-control.ts'
+import { instanceLines, itemLines, ownTokenLines, timeOf } from '../rekey/review-lines.ts'
+import { type ChangePage, readChanges, warnOfUnanswered } from '../remote/changes.ts'
+
+interface Options extends DataOptions {
+  readonly out?: string
+  readonly without?: readonly string[]
+  readonly keep?: readonly string[]
+  readonly stolen?: true
+  readonly teamTokens?: string
+  readonly all?: true
+}
+
+/** The node reads its whole audit log. */
+const TIMEOUT_MS = 300_000
+const RECENT_DAYS = 7
+
+/** `rollcall cluster rekey`: shows what a new cluster key keeps, and writes that key and its handover. It changes no node. */
+export const clusterRekey = (command: Command): ((context: Context, options: Options) => Promise<undefined>) => {
+  withDataOptions(command.description('replace the cluster key; needs the old key, or else the token of an admin'))
+    .option('--out <dir>', 'write the new key and the handover file there (default: only show the review)')
+    .option(
+      '--without <id>',
+      'leave out this node, token, team, ban, policy or rule of the review; repeatable',
+      collect,
+    )
+    .option('--keep <id>', 'keep this admin token, or a node that is no longer listed; repeatable', collect)
+    .option('--stolen', 'make nodes discard all that the review has not seen, also restrictions')
+    .option('--team-tokens <file>', 'if the old key is lost: whole tokens of the teams, which contain their keys')
+    .option('--all', 'show every line of the review')
+  return async (context, options) => {
+    const node = await import('@rollcall/node')
+    const teamTokens = readTeamTokens(context, options.teamTokens)
+    const { control, recent, oldKey } = await context.progress('reviewing', readCluster(context, options))
+    const choices = { without: (options.without ?? []).flatMap(words), keep: (options.keep ?? []).flatMap(words) }
+    const review = node.reviewOf(control, choices, context.nowMs())
+    requireSound(review)
+    const { seeds, missing } = node.findTeamSeeds(review, (team) => [
+      ...(oldKey ? [oldKey.teamSeed(team)] : []),
+      ...teamTokens,
+    ])
+    const folder = options.out === undefined ? undefined : context.path(options.out, '--out')
+    const paths =
+      folder === undefined
+        ? undefined
+        : { key: join(folder, node.CLUSTER_KEY_FILE), handover: join(folder, node.HANDOVER_FILE) }
+    if (folder !== undefined && paths !== undefined) {
+      const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: context.nowMs() })
+      await writeFiles(folder, paths, made)
+    }
+    const showsAll = options.all === true
+    context.result({
+      json: {
+        items: review.items.map(({ kind, id, text, arrivedAtMs, isKept }) => ({
+          kind,
+          id,
+          text,
+          arrived_at: timeOf(arrivedAtMs),
+          kept: isKept,
+        })),
+        own_tokens: control.nodes.map(({ name, own_tokens: tokens }) => ({
+          node: name,
+          tokens: tokens?.map(({ createdAt, ...rest }) => ({ ...rest, created_at: createdAt })) ?? null,
+        })),
+        instances: recent.changes,
+        teams_without_key: missing,
+        doubts: control.doubts,
+        files: paths,
+      },
+      quiet: Object.values(paths ?? {}),
+      human: [
+        ...itemLines(review.items, showsAll),
+        ...ownTokenLines(control.nodes),
+        ...instanceLines(recent, RECENT_DAYS, showsAll),
+        ...adviceOn(review),
+        '',
+        ...(paths === undefined
+          ? ['Nothing was written. Repeat the command with --out DIR to create the new key.']
+          : stepsFor(paths, options)),
+      ],
+    })
+    for (const doubt of control.doubts)
+      context.warn(`the cluster is not in order, so the review may lack something: ${doubt}`)
+    warnOfUnanswered(context, recent.unanswered)
+    if (missing.length > 0)
+      context.warn(
+        `the key of ${missing.join(', ')} is unknown, so new tokens of those teams could not create services; pass a file with a whole token of each as --team-tokens`,
+      )
+  }
+}
+
+interface Read {
+  readonly control: ControlJson
+  readonly recent: ChangePage
+  readonly oldKey?: ClusterKey
+}
+
+const readCluster = (context: Context, options: Options): Promise<Read> => {
+  const read = async (token?: string): Promise<Read> => {
+    const control = await readControl(
+      context.clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS, token }),
+    )
+    const query = { since_seconds: String(RECENT_DAYS * 86_400), limit: '1000' }
+    const page = await readChanges(context, query, token).catch((error: unknown): ChangePage => {
+      if (!(error instanceof RollcallError)) throw error
+      context.warn(`cannot list the recent instances: ${error.message}`)
+      return { changes: [], has_more: true, unanswered: [], gaps: [] }
+    })
+    return { control, recent: { ...page, changes: page.changes.filter(({ action }) => action === 'register') } }
+  }
+  return withKeyOrToken(context, options, {
+    withKey: async () => ({ ...(await withOwnKey(read())), oldKey: await clusterKey(context, options) }),
+    withToken: async () => read(await adminToken(context, 'The review')),
+  })
+}
+
+/** Returns the private keys in the tokens. */
+const readTeamTokens = (context: Context, file: string | undefined): readonly Uint8Array[] => {
+  if (file === undefined) return []
+  let text: string
+  try {
+    text = readTextFile(context.path(file, '--team-tokens'))
+  } catch (error) {
+    throw new UsageError(`cannot read --team-tokens: ${error instanceof Error ? error.message : error}`)
+  }
+  return tokensIn(withoutComments(text), `token in ${file}`).flatMap((token) => {
+    const parsed = parseTeamToken(token)
+    return parsed.ok && parsed.value !== undefined ? [parsed.value.seed] : []
+  })
+}
+
+/** A mistyped id would keep what the operator wants gone. */
+const requireSound = ({ unmatched, kept }: Review): void => {
+  if (unmatched.length > 0)
+    throw new UsageError(
+      `the review has no ${unmatched.join(', ')}; run the command with --all and without that id to see all ids.`,
+    )
+  if (kept.nodes.length === 0) throw new UsageError('the new key would keep no node.')
+}
+
+const adviceOn = ({ items, kept, held }: Review): readonly string[] => [
+  'Whoever had the old key may have copied every token that they created, and those that are kept go on working.',
+  'Leave a line out with --without ID, or give a token a successor after the last restart with `rollcall token replace ID`.',
+  ...(items.some(
+    ({ kind, id, isKept }) => kind === 'token' && !isKept && held.decisions.tokens.get(id)?.scopes.includes('admin'),
+  )
+    ? ['Admin tokens are left out, unless you pass --keep ID.']
+    : []),
+  ...(held.decisions.policies.current.length > 0 && !kept.decisions.some(({ policy }) => policy !== undefined)
+    ? ['NO POLICY IS KEPT. Each node will follow its own settings, which may let anyone in, until you apply one.']
+    : []),
+]
+
+interface Paths {
+  readonly key: string
+  readonly handover: string
+}
+
+const stepsFor = ({ key, handover }: Paths, { stolen }: Options): readonly string[] => [
+  `Wrote ${key} and ${handover}. No node has changed yet. Use the files of this one run for all nodes.`,
+  stolen
+    ? 'Nodes will discard all that is done from now until their restart, also revocations, bans and disables. So restart them all at once.'
+    : 'From now until the last restart, do not create or replace tokens, or allow or approve anything: the nodes would drop that.',
+  '1. Keep a copy of the new key. It also holds the keys of the teams, so it is the only file to back up.',
+  '2. At each node, copy the file handover into the data directory, and restart the node. Leave the file there.',
+  '3. Wherever the old cluster.key is, replace it with the new one, or delete it.',
+  '4. `rollcall status` at a restarted node names those that still wait. The old key works there until their restart.',
+]
+
+/** A key that is there may already be in use, and a key without its handover is of no use. */
+const writeFiles = async (
+  folder: string,
+  paths: Paths,
+  made: { readonly key: string; readonly handover: Uint8Array },
+): Promise<void> => {
+  const failed = (error: Error): never => {
+    throw new UsageError(`cannot write to ${folder}: ${error.message}`)
+  }
+  await mkdir(folder, { recursive: true, mode: 0o700 }).catch(failed)
+  const exists = (path: string): UsageError =>
+    new UsageError(`${path} exists, and may be in use. Pass an empty folder as --out.`)
+  if (!(await writeSecretFile(paths.key, made.key).catch(failed))) throw exists(paths.key)
+  try {
+    if (!(await writeSecretFile(paths.handover, made.handover).catch(failed))) throw exists(paths.handover)
+  } catch (error) {
+    await rm(paths.key)
+    throw error
+  }
+}

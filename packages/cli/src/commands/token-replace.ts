@@ -1,0 +1,128 @@
+import { CLUSTER_TOKEN_PREFIX, type DeveloperId, formatTeamToken, parseTeamToken, type Scope } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { durationMs } from '../agent/duration-option.ts'
+import { clusterKey } from '../credentials/cluster-key.ts'
+import { clusterTokenId, listClusterTokens, mintClusterToken } from '../credentials/cluster-tokens.ts'
+import { listTeams, type TeamKeyOptions, teamKey } from '../credentials/teams.ts'
+import { lifetimeMs } from '../credentials/token-options.ts'
+import { tokenIn } from '../credentials/token-text.ts'
+import { withDataOptions } from '../local/data-folder.ts'
+import type { Context } from '../program/context.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+
+interface Options extends TeamKeyOptions {
+  readonly overlap?: number
+  readonly note?: string
+  readonly expires?: number
+  /** False with --no-key. */
+  readonly key?: boolean
+}
+
+interface Listed {
+  readonly id: string
+  readonly scopes: readonly Scope[]
+  readonly teams: readonly { readonly developer_id: DeveloperId }[]
+  readonly created_at: string
+  readonly expires_at?: string
+  readonly note: string
+  readonly first_id?: string
+  readonly replaced_by?: string
+}
+
+const OVERLAP_MS = 3_600_000
+const OVERLAP_MS_MAX = 365 * 86_400_000
+
+/** `rollcall token replace`: creates the successor of a token, which keeps its rights, instances and connected accounts. */
+export const tokenReplace = (
+  command: Command,
+): ((context: Context, text: string, options: Options) => Promise<undefined>) => {
+  withDataOptions(command.description('replace a token by one with the same rights, instances and connected accounts'))
+    .argument('<id>', 'id of a token of the cluster, or the token itself')
+    .option('--overlap <time>', 'time for which the old token stays valid, 0 after a leak (default: 1h)', durationMs)
+    .option('--expires <time>', 'lifetime, such as 12h or 90d (default: as long as that of the old one)', lifetimeMs)
+    .option('--note <text>', 'who or what has the token (default: the note of the old one)')
+    .option('--no-key', 'leave out the key of the team, as `team token --no-key` does')
+    .option('--from-key <file>', 'key of a team that was created with --from-key')
+  return async (context, given, options) => {
+    const { overlap = OVERLAP_MS } = options
+    if (overlap > OVERLAP_MS_MAX) throw new UsageError('invalid --overlap: expected at most a year.')
+    const text = tokenIn(given, 'token') ?? ''
+    await clusterKey(context, options)
+    const old = await findLive(context, options, clusterTokenId(text))
+    if (old.replaced_by !== undefined && options.expires === undefined)
+      throw new UsageError(
+        'an earlier successor has shortened the life of this token, so pass --expires for the new one.',
+      )
+    const team = options.key === false ? undefined : await teamKeyOf(context, options, old, text)
+    const oldEndMs = old.expires_at === undefined ? undefined : Date.parse(old.expires_at)
+    const endsAtMs = Math.round(Math.min(context.nowMs() + overlap, oldEndMs ?? Number.POSITIVE_INFINITY))
+    const minted = await context.progress(
+      'minting',
+      mintClusterToken(context, options, {
+        scopes: old.scopes,
+        teams: old.teams.map(({ developer_id }) => developer_id),
+        note: options.note ?? old.note,
+        lifetimeMs: options.expires ?? (oldEndMs && oldEndMs - Date.parse(old.created_at)),
+        replaces: { id: old.id, firstId: old.first_id ?? old.id, endsAtMs },
+      }),
+    )
+    const token = team === undefined ? minted.token : formatTeamToken({ token: minted.token, ...team })
+    const endsAt = new Date(endsAtMs).toISOString()
+    const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
+    context.result({
+      json: { ...minted, token, has_key: team !== undefined, replaces: old.id, replaced_ends_at: endsAt },
+      quiet: [token],
+      human: [token],
+      notes: [
+        `token ${minted.id} may ${old.scopes.join(', ')}${team ? ` with the key of ${team.team}` : ''}${until}; it is not shown again`,
+        `${old.id} ${overlap === 0 ? 'has ended' : `works until ${endsAt}; \`rollcall token revoke ${old.id}\` ends it sooner`}`,
+      ],
+    })
+  }
+}
+
+/** Watchers delete the accounts of a token that has ended, so there is nothing left to keep. */
+const findLive = async (context: Context, options: Options, id: string): Promise<Listed> => {
+  const all = (await listClusterTokens(context, options)) as unknown as readonly Listed[]
+  const token = all.find((one) => one.id === id)
+  const refuse = (code: string, exit: number, message: string): never => {
+    throw new CommandError({ code, exit, message })
+  }
+  if (token === undefined)
+    return refuse(
+      'not_found',
+      EXIT.notFound,
+      `the cluster has no token ${id}, or it is revoked; see \`rollcall token list --cluster\``,
+    )
+  if (all.some((one) => one.id === token.replaced_by))
+    return refuse(
+      'conflict',
+      EXIT.rejected,
+      `the token ${id} has a successor already; replace that one, ${token.replaced_by}`,
+    )
+  if (Date.parse(token.expires_at ?? '') <= context.nowMs())
+    return refuse(
+      'conflict',
+      EXIT.rejected,
+      `the token ${id} has expired, and its accounts with it; create a new token`,
+    )
+  return token
+}
+
+/** Nodes cannot tell whether a token came with the key of its team. Its text can, and otherwise `team token` sets the default. */
+const teamKeyOf = async (
+  context: Context,
+  options: Options,
+  { scopes, teams: [first, ...others] }: Listed,
+  text: string,
+): Promise<{ readonly team: string; readonly seed: Uint8Array } | undefined> => {
+  const parsed = parseTeamToken(text)
+  if (text.startsWith(CLUSTER_TOKEN_PREFIX))
+    return parsed.ok && parsed.value ? { team: parsed.value.team, seed: parsed.value.seed } : undefined
+  if (first === undefined || others.length > 0 || !scopes.includes('register')) return undefined
+  const team = (await listTeams(context)).find(({ developer_id }) => developer_id === first.developer_id)?.name
+  if (team === undefined) return undefined
+  const { id, seed } = await teamKey(context, team, options)
+  if (id === first.developer_id) return { team, seed }
+  throw new UsageError(`the key of the team ${team} is unknown here: pass the whole old token, --from-key or --no-key.`)
+}

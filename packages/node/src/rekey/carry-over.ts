@@ -1,0 +1,101 @@
+/** Decides what becomes of the changes that a node holds and that the review never saw (C10c). */
+import { Rules } from '@rollcall/core'
+import { NativeVerifier } from '@rollcall/identity/node'
+import {
+  decisionCheck,
+  decodeRule,
+  type Grant,
+  isBookkeeping,
+  logoutKeyOf,
+  type MemberSigner,
+  mayCarryOver,
+  type Rekey,
+  type Rule,
+  type SignedDecision,
+  type SignedRule,
+  STRICTER,
+  signRule,
+  TOKEN_SUBJECT,
+  tokenIdOf,
+} from '@rollcall/protocol'
+import { digitsOf, type Handover } from './handover-file.ts'
+import { decisionInWords, ruleInWords } from './words.ts'
+
+export interface Holdings {
+  readonly decisions: readonly SignedDecision[]
+  readonly rules: readonly SignedRule[]
+}
+
+export interface CarryInit {
+  readonly handover: Handover
+  readonly old: Holdings
+  readonly handed: Holdings
+  /** Has the certificate of the new key. Undefined at an edge node, whose rules no peer takes. */
+  readonly signer: MemberSigner | undefined
+  readonly nowMs: number
+}
+
+export interface CarriedOver extends Holdings {
+  /** In words. */
+  readonly carried: readonly string[]
+  readonly dropped: readonly string[]
+}
+
+/** Returns all that the node holds afterwards. */
+export const carryOver = async ({ handover, old, handed, signer, nowMs }: CarryInit): Promise<CarriedOver> => {
+  const { rekey } = handover.first
+  const isUnseen = ({ id }: { readonly id: string }): boolean => !handover.seen.has(digitsOf(id))
+  const [decisions, carried, dropped] = [[...handed.decisions], [] as string[], [] as string[]]
+  const unseen = old.decisions.filter(isUnseen)
+  for (const decision of unseen) {
+    const isCarried = mayCarryOver(rekey, decision) && (await isSignedBy(rekey.retiredKeys[0], decision))
+    if (isCarried) decisions.push(decision)
+    ;(isCarried ? carried : dropped).push(decisionInWords(decision))
+  }
+  const rules = new Rules()
+  for (const rule of handed.rules) rules.add(rule)
+  for (const change of signer === undefined ? [] : old.rules.filter(isUnseen)) {
+    const isCarried = rekey.carriesOver && signer !== undefined && restrict(rules, change, signer)
+    if (isBookkeeping(change)) continue
+    // A list of approvals can lose one value and gain another, and is then named twice.
+    if (isCarried) carried.push(ruleInWords(change))
+    if (effectOf(rules.get(change)) !== effectOf(change)) dropped.push(ruleInWords(change))
+  }
+  for (const id of unseen.flatMap(({ grant }) => (grant ? tokensEndedBy(grant, rekey, nowMs) : []))) {
+    const rule = { ...logoutKeyOf(TOKEN_SUBJECT + id), isOn: true, values: [], note: '', timeMs: nowMs }
+    const isNew = signer !== undefined && restrict(rules, rule, signer)
+    if (isNew && unseen.some(({ grant }) => grant?.replaces?.id === id))
+      carried.push(`the end of the replaced token ${id}`)
+  }
+  return { decisions, rules: rules.changes(), carried, dropped }
+}
+
+/** Watchers delete the accounts of a dropped token only if it is revoked. The end of an overlap is a restriction. */
+const tokensEndedBy = ({ sha256, replaces }: Grant, { carriesOver }: Rekey, nowMs: number): readonly string[] => [
+  tokenIdOf(sha256),
+  ...(carriesOver && replaces !== undefined && replaces.endsAtMs <= nowMs ? [replaces.id] : []),
+]
+
+const isSignedBy = async (key: Uint8Array | undefined, decision: SignedDecision): Promise<boolean> => {
+  const [message] = key === undefined ? [] : decisionCheck(key, decision).messages
+  return key !== undefined && message !== undefined && new NativeVerifier().verify(key, message, decision.signature)
+}
+
+/** A rule that is off equals none. */
+const effectOf = (rule: Rule | undefined): string =>
+  rule?.isOn ? JSON.stringify([rule.values.toSorted(), rule.kind === 'logout' && rule.timeMs]) : ''
+
+/**
+ * Signs the change again, as one that did not see that of the handover. Only the stricter part of the two then counts (Q2).
+ * Returns false if it would restrict nothing.
+ */
+const restrict = (rules: Rules, change: Rule, signer: MemberSigner): boolean => {
+  const [before, { ids }] = [rules.get(change), rules.predecessors(change)]
+  const again = decodeRule(signRule(signer, change, isBookkeeping(change) ? ids : []))
+  if (!again.ok || (before === undefined && STRICTER[change.kind] === 'off')) return false
+  const trial = new Rules()
+  for (const one of [...ids.flatMap((id) => rules.change(id) ?? []), again.value]) trial.add(one)
+  if (effectOf(trial.get(change)) === effectOf(before)) return false
+  rules.add(again.value)
+  return true
+}
