@@ -153,4 +153,20 @@ test('an operator makes room on a full node, bans a stranger and registers a dev
   assert.match(await a.shell('rollcall --key .zynd/developer.json developer show'), /ada-labs/)
 })
 
+test('an operator replaces the cluster key', async () => {
+  const a = newMachine()
+  const node = await nodeIn(a)
+  const mint = async (scope) => JSON.parse(await a.shell(`rollcall token mint --cluster --scope ${scope} --json`))
+  const [leavers, onCall] = [await mint('search'), await mint('admin')]
+  assert.match(await a.run('rollcall cluster rekey --data ./data'), /Nothing was written/)
+  await a.run('rollcall cluster rekey --data ./data --without', {
+    '9c1d52e0a7f3': leavers.id,
+    '4f0c9a1e77b2': onCall.id,
+  })
+  await a.shell('cp new/handover new/cluster.key data')
+  await node.kill('SIGTERM')
+  await (await node.start()).ready()
+  assert.equal((await a.shell('rollcall token list --cluster -q')).trim(), onCall.id)
+})
+
 test('the tests above run every command of the pages', () => assert.deepEqual(Machine.missed, []))
