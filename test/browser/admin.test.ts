@@ -306,7 +306,7 @@ test('everybody reads the teams, only admins the tokens, and the commands of the
   const page = await open('admin', '/teams')
   const rows = region(page, 'Tokens').getByRole('row')
   await rows.filter({ hasText: /<b>new<\/b>.*call.*sales/ }).waitFor()
-  assert.equal(await rows.filter({ hasText: 'support-1' }).count(), 0)
+  await rows.filter({ hasText: new RegExp(`support-1 replaced by \\w+${id}`) }).waitFor()
 })
 
 test('an admin revokes a token after a question', { skip }, async () => {
@@ -314,7 +314,8 @@ test('an admin revokes a token after a question', { skip }, async () => {
   const page = await open('admin', '/teams')
   const row = page.getByRole('row').filter({ hasText: 'leaked' })
   const status = async () =>
-    (await fetch(`${url}/v1/cluster`, { headers: { authorization: `Bearer ${leaked}` } })).status
+    (await fetch(`${url}/v1/cluster/tokens`, { headers: { authorization: `Bearer ${leaked}` } })).status
+  assert.equal(await status(), 403)
   await button(row, /^Revoke/).click()
   await answer(page, 'Revoke it')
   await page.getByText(/^Revoked \w+\./).waitFor()
