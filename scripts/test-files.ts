@@ -32,6 +32,7 @@ const LONG_RUN = [
   'test/browser/dashboard.test.ts',
   'test/browser/keycloak.test.ts',
   'test/clients/a2a-python.test.ts',
+  'test/clients/agent-tasks.test.ts',
   'test/clients/ard.test.ts',
   'test/watcher/kubernetes.test.ts',
   'test/watcher/traces.test.ts',
