@@ -261,8 +261,9 @@ test('the review points out a disabled server under another name, also when the 
   const offered = (name) => ({ ...entryOf('steady'), name, url: server.url })
   const warningsIn = async (name) => (await waitingIn(name)).flatMap(({ warnings = [] }) => warnings)
   const own = await watch([offered('ledger'), offered('ledger-v2')])
-  for (const name of ['ledger', 'ledger-v2']) await inRegistry(name, /Wipes/)
-  await command('service approve payments/ledger')
+  // Tools are in the registry before the first heartbeat, and wait for approval only after it.
+  for (const name of ['ledger', 'ledger-v2']) await waits(name, 3)
+  assert.match((await command('service approve payments/ledger')).stdout, /approved 3 definitions/)
   assert.deepEqual(await warningsIn('ledger-v2'), [])
   await command('service disable payments/ledger:wi*')
   assert.deepEqual(await warningsIn('ledger-v2'), [
