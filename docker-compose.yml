@@ -11,6 +11,8 @@
 # `docker compose --profile observability up` also starts Prometheus at http://127.0.0.1:9090 and Grafana at
 # http://127.0.0.1:3000, with the alerts and the dashboard in deploy/.
 #
+# With deploy/compose/keyless.yml, running nodes do not see the cluster key.
+#
 # To register other containers by their labels, add the watcher of docs/fleet.md. It needs the socket of the engine.
 #
 # Works with compose v2 and with docker-compose 1.29.

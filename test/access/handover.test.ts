@@ -4,10 +4,13 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createStore, makeBackup, restoreBackup } from '@rollcall/data'
-import { establishMembership, loadConfig } from '@rollcall/node'
+import { decide, establishMembership, loadConfig } from '@rollcall/node'
+import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
+import { ROLLCALL } from '../e2e/support/node-process.ts'
 import { assertAnswers, unpack } from '../releases/fixture.ts'
+import { markLoginsAsUsed, startWatcher } from '../releases/fixture-watcher.ts'
 import { Machines } from './machines.ts'
-import { statusAt } from './policy-support.ts'
+import { eventually, statusAt } from './policy-support.ts'
 
 const machines = new Machines()
 after(() => machines.clear())
@@ -186,6 +189,31 @@ test('a thief who has removed the node cannot prevent its review, which may take
   )
 })
 
+test('a key that derives from mesh.psk_file is replaced, and the setting does not bring it back', async () => {
+  const file = join(folder, 'swarm.key')
+  writeFileSync(file, `/key/swarm/psk/1.0.0/\n/base16/\n${'7'.repeat(64)}\n`)
+  const at = await machines.add('shared-secret', undefined, [`mesh.psk_file=${file}`])
+  await at.ready()
+  const key = await machines.rekey(`--set mesh.psk_file=${file}`, { at })
+  await (await at.handOver(key)).ready()
+  await machines.refused(`team create late --set mesh.psk_file=${file}`, { at }, /another cluster/)
+  await machines.done('team create late', { at, key })
+  await at.stop()
+})
+
+test('a running node takes no decision that claims a new key, even from the holder of the present one', async () => {
+  await reset()
+  await (await a.start()).ready()
+  const rekey = { retiredKeys: [new Uint8Array(32)], carriesOver: true, earlierPolicies: [] }
+  const decision = await decide(loadConfig({ data: before }, {}).config, {
+    kind: 'rekey',
+    subjects: [],
+    rekey,
+    nowMs: Date.now(),
+  })
+  assert.match((await a.node.registry.cluster.decide(decision)).message, /handover/)
+})
+
 test('an edge node takes the handover too', async () => {
   await reset()
   await (await a.start()).ready()
@@ -216,16 +244,35 @@ for (const release of ['b0feae96', '0.2.0', '0.3.0', '0.4.0'])
     let key = node.data
     for (let count = 0; count < 2; count++) {
       const earlier = key
+      const leavers = await stored.done('token mint --cluster --scope admin -q', { key })
       key = await stored.rekey('', { key })
       await (await node.handOver(key)).ready()
       await stored.refused('token mint --cluster --scope admin', { key: earlier }, /was replaced/)
+      await stored.refused('token list --cluster', { token: leavers }, /invalid admin token/)
     }
     await assertAnswers(node.url, answers)
     if (teamToken === undefined) return
     const [, team] = teamToken.split('.')
+    const successor = await stored.done(`token replace ${teamToken} -q`, { key })
     for (const [name, token] of [
       ['kept', teamToken],
+      ['successor', successor],
       ['new', await stored.done(`team token ${team} -q`, { key })],
     ])
       await stored.done(`service create ${name}`, { token })
+    if (release !== '0.4.0') return
+    markLoginsAsUsed(unpacked)
+    await stored.done(`token revoke ${teamToken}`, { key })
+    const watcher = startWatcher(
+      { program: ROLLCALL, folder: unpacked, url: node.url, teamToken: successor },
+      `${node.url}/gone`,
+    )
+    await eventually('the stored account and approvals', async () => {
+      assert.match(await accountAt(node.url, successor).call('keyed:whoami'), /key-of-the-fixture/)
+      assert.match(await accountAt(node.url, successor).call('unreviewed:whoami'), /approv/)
+      return true
+    }).finally(() => {
+      watcher.kill('SIGTERM')
+      return watcher.ended
+    })
   })

@@ -8,6 +8,7 @@ import { kills } from './calls/kills.ts'
 import { loginConformance } from './calls/login-conformance.ts'
 import { logins } from './calls/logins.ts'
 import { publicServers } from './calls/public-servers.ts'
+import { rekey } from './calls/rekey.ts'
 import { rules } from './calls/rules.ts'
 import { speed } from './calls/speed.ts'
 import { watcherMemory } from './calls/watcher-memory.ts'
@@ -33,6 +34,7 @@ export const calls = [
     what: '5,000 calls of a tool while servers, watchers and nodes are killed',
     run: kills(false),
   },
+  { name: 'rekey', what: 'calls, registrations and restrictions while three nodes get a new cluster key', run: rekey },
   { name: 'address-kills', what: 'the same at the own address of the service', run: kills(true) },
   {
     name: 'calls-callers',

@@ -17,20 +17,43 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
   const servers = await new ManyServers().start()
   try {
     copyFileSync(join(repoRoot, files[0]), join(machine.folder, files[0]))
-    for (const folder of ['deploy', 'test']) symlinkSync(join(repoRoot, folder), join(machine.folder, folder))
-    machine.set('COMPOSE_FILE', files.join(':'))
+    symlinkSync(join(repoRoot, 'deploy'), join(machine.folder, 'deploy'))
     const docker = `#!/bin/sh\nPATH='${PATH}'\n[ "$1" = compose ] || exec docker "$@"\nshift\nexec ${command.join(' ')} "$@"\n`
     writeFileSync(join(machine.folder, 'bin/docker'), docker, { mode: 0o755 })
     const guide = new CompanyGuide(machine, { origin: servers.url, alerts: 'http://node-a:8080/health' })
     const starts = () => Promise.all(NODES.map((node) => compose.inspect(node, '{{.State.StartedAt}}')))
+    const ready = () =>
+      until(90_000, 'ready nodes', async () => {
+        for (const node of NODES) assert.ok((await fetch(`${compose.url(node)}/ready`)).ok)
+        return true
+      })
+    /** The folder has a copy of the old key. */
+    const replaceKey = async (steps, withNewKey) => {
+      await machine.shell('rollcall token list --cluster --data .')
+      await machine.shell(steps)
+      await ready()
+      await machine.shell(`docker compose ${withNewKey} token mint --cluster --scope search`)
+      for (const node of NODES)
+        await assert.rejects(
+          machine.shell(`rollcall token list --cluster --data . --registry ${compose.url(node)}`),
+          /was replaced/,
+        )
+    }
+    await machine.shell('docker compose exec -T node-b cat /cluster/cluster.key > cluster.key')
+    await replaceKey(REKEY_AT_NODE, 'exec -T node-b rollcall')
+    await guide.follow('With Compose', 0)
+    await ready()
     const before = await starts()
     await guide.follow('1.')
-    assert.match(await guide.follow('With Compose'), /^\+ team support$.*support may use get_\*/ms)
+    assert.match(await guide.follow('With Compose', 1), /^\+ team support$.*support may use get_\*/ms)
     for (const node of NODES) assert.equal((await fetch(`${compose.url(node)}/v1/services`)).status, 401)
     assert.deepEqual(await starts(), before)
     await guide.follow('3.')
     await guide.isListed()
-    await replaceKey(machine)
+    await machine.shell(COPY_KEY)
+    await replaceKey(REKEY_BY_SETUP, 'run --rm -T setup')
+    for (const node of NODES)
+      assert.equal(await machine.shell(`docker compose exec -T ${node} find /cluster /data -name cluster.key`), '')
     await guide.isListed()
   } finally {
     servers.stop()
@@ -38,16 +61,11 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
   }
 }
 
-const replaceKey = async (machine: Machine): Promise<void> => {
-  const [, steps] = /\*\*With Compose,\*\*.*?```sh\n(.*?)```/s.exec(
-    readFileSync(join(repoRoot, 'docs/runbooks.md'), 'utf8'),
-  )
-  const atNode = (line) => machine.shell(`docker compose exec -T node-b ${line}`)
-  await atNode('cp /cluster/cluster.key /data/old.key')
-  await machine.shell(`set -e\n${steps}`)
-  await until(90_000, 'a token of the new key', () => atNode('rollcall team token payments -q'))
-  assert.match(
-    await atNode('rollcall team token payments --set mesh.cluster_key_file=/data/old.key 2>&1 || true'),
-    /was replaced/,
-  )
+const blocksIn = (page, title) => {
+  const section = readFileSync(join(repoRoot, page), 'utf8')
+    .split(/^#+ /m)
+    .find((text) => text.startsWith(title))
+  return [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, code]) => `set -e\n${code}`)
 }
+const [REKEY_BY_SETUP, REKEY_AT_NODE] = blocksIn('docs/runbooks.md', 'A new key with Compose')
+const [COPY_KEY] = blocksIn('docs/deploy.md', 'Keep the key from the nodes')

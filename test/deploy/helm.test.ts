@@ -1,7 +1,7 @@
 /** Installs the Helm chart at a real API server, and loads what the server stored as the settings of a node. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { atBuiltDesk, type Desk, type Ended, Running } from '../../packages/cli/test/command.ts'
@@ -122,10 +122,24 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   assertHas(one.settings, ['mesh.join=[]', 'metrics.listen=', 'registration.policy=open'])
   assert.deepEqual([one.pod.terminationGracePeriodSeconds, one.metricsPort], [30, undefined])
   assert.equal(one.environment.NODE_OPTIONS, undefined)
+  assert.ok(one.pod.containers[0].volumeMounts.some(({ name }) => name === 'cluster-key'))
 
   const again = '--set=settings.limits.reads_per_address_per_minute=5'
   const twice = await helm(desk, 'template', 'registry', CHART, '--values', values, again)
   assert.match(twice.stderr, /limits\.reads_per_address_per_minute is given twice/)
+}
+
+/** No kubelet runs here, so a folder stands for each volume. */
+const checkKeyless = async (desk: Desk, server: ApiServer): Promise<void> => {
+  const { pod } = await deployed(desk, server, 'install', 'keyless', CHART, '--set=keylessNodes=true')
+  const [[setup], [node]] = [pod.initContainers, pod.containers]
+  assert.deepEqual(node.volumeMounts, [{ name: 'data', mountPath: '/data' }])
+  assert.equal(pod.volumes.find(({ name }) => name === 'cluster-key').secret.optional, true)
+  const folders = Object.fromEntries(setup.volumeMounts.map(({ name, mountPath }) => [mountPath, desk.path(name)]))
+  await mkdir(desk.path('cluster-key'))
+  await writeFile(desk.path('cluster-key', 'cluster.key'), Buffer.alloc(32, 7))
+  const { stdout, stderr } = await desk.call(setup.args.map((word) => folders[word] ?? word))
+  assert.equal(stdout + stderr, `${desk.path('data')}: admitted\n`)
 }
 
 const checkLogin = async (desk: Desk, server: ApiServer): Promise<void> => {
@@ -156,6 +170,7 @@ test('the Helm chart', { skip: withoutKubernetes() }, (t) =>
       await t.test('has objects that Kubernetes accepts, and settings that the node accepts', () =>
         checkChart(desk, server),
       )
+      await t.test('can show the key only to an init container', () => checkKeyless(desk, server))
       await t.test('lets service accounts log in as docs/login.md says', () => checkLogin(desk, server))
     }),
   ),

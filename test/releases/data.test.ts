@@ -60,7 +60,7 @@ test('P6: a backup of 0.3.0 keeps its team protected, its token valid, and its l
   assert.deepEqual(node.faults, [])
 })
 
-test('P7: a backup of 0.5.0 keeps its policy, its records, and the heads of a former peer', async (t) => {
+test('P7: a backup of 0.5.0 keeps its new key, its policy, its records, and the heads of a former peer', async (t) => {
   const { folder, answers, changes } = unpack(t, '0.5.0')
   await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
   const node = await start(t, join(folder, 'restored'), [])
@@ -69,6 +69,16 @@ test('P7: a backup of 0.5.0 keeps its policy, its records, and the heads of a fo
   assert.ok(Object.values(answers).some(({ body }) => body.heads?.length > 0))
   assert.match((await rollcall('cluster', 'export', ...asOperator)).output, /^policy = "token"$/m)
   assert.ok((await rollcall('audit', 'log', '--quiet', ...asOperator)).output.startsWith(changes))
+  const asLeaver = [
+    '--registry',
+    node.url,
+    '--data',
+    node.dataDir,
+    '--set',
+    `mesh.cluster_key_file=${join(folder, 'retired.key')}`,
+  ]
+  assert.match((await rollcall('cluster', 'invite', ...asLeaver)).output, /was replaced/)
+  assert.match((await rollcall('token', 'list', '--cluster', '--json', ...asOperator)).output, /"replaced_by"/)
   assert.deepEqual(node.faults, [])
 })
 

@@ -1,7 +1,7 @@
 /** Lets a release write its fixture. See fixtures/README.md. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../e2e/support/free-port.ts'
@@ -126,7 +126,7 @@ const writeFormat5 = async ({ url, dataDir }: Started, teamToken: string): Promi
   return ['/v1/rules']
 }
 
-/** Writes what format 6 added: a policy, and a kept head of a peer. Returns the path that shows the head. */
+/** Writes what format 6 added: a policy, a kept head of a peer, a replaced key and a successor. Returns the path that shows the head. */
 const writeFormat6 = async (node: Started): Promise<readonly string[]> => {
   const asOperator = ['--registry', node.url, '--data', node.dataDir]
   const peer = await start('n2', node, [`mesh.cluster_key_file=${join(node.dataDir, 'cluster.key')}`])
@@ -137,6 +137,14 @@ const writeFormat6 = async (node: Started): Promise<readonly string[]> => {
   await stop(peer)
   run('cluster', 'remove', peer.nodeId, ...asOperator)
   rmSync(peer.dataDir, { recursive: true })
+  const mint = (...words: string[]): string => run('token', ...words, '--quiet', ...asOperator).trim()
+  mint('replace', mint('mint', '--cluster', '--scope', 'search'))
+  run('cluster', 'rekey', '--out', join(folder, 'new'), ...asOperator)
+  await stop(node)
+  renameSync(join(node.dataDir, 'cluster.key'), join(folder, 'retired.key'))
+  cpSync(join(folder, 'new'), node.dataDir, { recursive: true })
+  rmSync(join(folder, 'new'), { recursive: true })
+  Object.assign(node, await start('n1'))
   return [heads]
 }
 

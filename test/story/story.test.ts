@@ -1,13 +1,14 @@
 /** One story on real processes. After each step, all surfaces of all nodes must agree, and the receiver must have heard the truth. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { startWebhook } from '../../packages/alerts/test/nodes/receivers.ts'
 import { SHORT_WAITS, startAgent, taskOf } from '../../packages/calls/test/nodes/support/agent.ts'
-import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
+import { accountAt, WHOAMI } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { editor, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
+import { clusterTokenId } from '../../packages/cli/src/credentials/cluster-tokens.ts'
 import { Desk } from '../../packages/cli/test/command.ts'
 import { SMALL_SERVER } from '../../packages/watcher/test/small-pool.ts'
 import { SingleNodeAgent } from '../e2e/support/beating.ts'
@@ -559,5 +560,62 @@ test('the story', async (t) => {
       )
     }
     await agree()
+  })
+
+  await t.test("15. the key's holder leaves, and all goes on but their key and their tokens", async () => {
+    const members = cluster.nodes.slice(0, 3)
+    const vault = { name: 'vault', ...WHOAMI, callable: true, env: { KEY: `\${caller.secret}` } }
+    writeFileSync(desk.path('vault.json'), JSON.stringify({ services: [vault] }))
+    desk.start(['run', '--start', '--file', desk.path('vault.json')], { ROLLCALL_TOKEN: tokens.watchers })
+    const everywhere = async (token, tool, pattern) => {
+      for (const { name, url } of members)
+        await until(60_000, `${tool} at ${name}`, async () => {
+          assert.match(await accountAt(url, token).call(tool), pattern)
+          return true
+        })
+    }
+    const account = accountAt(members[0].url, tokens['on-call'])
+    await until(
+      60_000,
+      'the account',
+      async () => (await account.begin('vault', { key: 'olgas-key' })).state === 'connected',
+    )
+    await until(60_000, 'the approval', async () =>
+      /approved \d/.test((await as('admin', 'service', 'approve', 'payments/vault')).stdout),
+    )
+    const keyUses = () => [...hook.seen.keyUses.values()]
+    const own = await operator('token', 'mint', '--cluster', '--scope', 'admin', '--note', 'backup job', '-q')
+    await until(60_000, 'its alert', async () => keyUses().some(({ text }) => text.includes(clusterTokenId(own))))
+    const ids = async () =>
+      (await nodes[0].ask('/v1/services')).services.map(({ service_id: id }) => id ?? assert.fail())
+    const [idsBefore, usesBefore] = [await ids(), keyUses().length]
+    copyFileSync(cluster.keyFile, desk.path('old.key'))
+
+    await operator('cluster', 'rekey', '--keep', clusterTokenId(tokens.admin), '--out', desk.path('new'))
+    cpSync(desk.path('new'), dirname(cluster.keyFile), { recursive: true })
+    for (const node of members) {
+      await node.kill('SIGTERM')
+      await node.start()
+    }
+    await agree()
+    assert.deepEqual(await ids(), idsBefore)
+    await everywhere(tokens['on-call'], 'vault:whoami', /"key":"olgas/)
+    await everywhere(tokens['on-call'], 'ledger:tide_3', /disabled the tool \(fraud\)/)
+    await until(60_000, 'the editor', async () => !(await model.call('ledger:tide_1')).isError)
+    await everywhere(own, 'ledger:tide_1', /^unauthenticated/)
+    for (const { url } of members) {
+      const asLeaver = { ROLLCALL_REGISTRY_URL: url, ROLLCALL_MESH_CLUSTER_KEY_FILE: desk.path('old.key') }
+      assert.match((await desk.call(['team', 'token', 'payments'], asLeaver)).stderr, /was replaced/)
+    }
+    const successor = await operator('token', 'replace', tokens['on-call'], '--overlap', '0', '-q')
+    await everywhere(successor, 'vault:whoami', /"key":"olgas/)
+    await everywhere(tokens['on-call'], 'vault:whoami', /has replaced it/)
+    await until(60_000, 'the alert of the new key', async () => keyUses().length > usesBefore)
+    assert.deepEqual(
+      keyUses()
+        .slice(usesBefore)
+        .map(({ reason }) => reason),
+      ['key'],
+    )
   })
 })

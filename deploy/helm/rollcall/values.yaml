@@ -7,6 +7,10 @@ replicas: 3
 # Secret with the file cluster.key. Anyone who can read it can add members to the cluster.
 clusterKeySecret: rollcall-cluster-key
 
+# true: only an init container sees that Secret, so `kubectl exec` gives nobody the key. Only a pod with an empty volume
+# then needs the Secret, and you can delete it in between. Run the commands that need the key on your own machine.
+keylessNodes: false
+
 # Settings of all nodes, nested or with dots. deploy/config/default.toml explains them. For example:
 #   registration:
 #     policy: token

@@ -16,17 +16,19 @@ export const ALERT_TYPES = [
   'approval.waiting',
   'access.differs',
   'token.expiring',
+  'key.used',
 ] as const
 
 export const ACCESS_SUBJECT = 'cluster:access'
 export const TOKEN_PREFIX = 'token:'
+export const KEY_PREFIX = 'key:'
 
 /**
- * Returns true for an event about the cluster's access or a token. A node before 0.5.0 that retried its message would write
+ * Returns true for an event about the cluster's access, its key or a token. A node before 0.5.0 that retried its message would write
  * that the alert has ended. So such nodes do not get these events, and these share no message with other events.
  */
 export const isAboutAccess = ({ subject }: AlertEvent): boolean =>
-  subject === ACCESS_SUBJECT || subject.startsWith(TOKEN_PREFIX)
+  subject === ACCESS_SUBJECT || subject.startsWith(TOKEN_PREFIX) || subject.startsWith(KEY_PREFIX)
 
 const LASTING: ReadonlySet<string> = new Set([
   'service.degraded',

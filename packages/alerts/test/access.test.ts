@@ -39,7 +39,7 @@ test('P5: a node that does not print its calls, unlike the others, is one alert'
 })
 
 test('P7: two policies that did not see each other are one alert, until the next one replaces both', async () => {
-  const world = new World(2, [receiver('ops')])
+  const world = new World(2, [receiver('ops', { types: ['access.differs'] })])
   await world.startAll(10)
   const applyAt = ({ registry: { cluster } }, read) => {
     const replaces = cluster.policy.current.applied.map(({ id }) => id)

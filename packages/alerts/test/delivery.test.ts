@@ -239,7 +239,10 @@ test('W3, W5: a thousand deaths are one message that lists all ids, and a node t
   const [full, chat, short, ...more] = world.sent
     .filter(({ isAccepted }) => isAccepted)
     .map(({ body }) => JSON.parse(body))
-  assert.deepEqual(more, [])
+  assert.deepEqual(
+    more.map((message) => /has a new member/.test(JSON.stringify(message))),
+    [true, true, true],
+  )
   const ids = full.data.event_ids
   assert.deepEqual([new Set(ids).size, full.data.events.length, short.data.event_ids], [1_000, 1_000, ids])
   assert.deepEqual(JSON.stringify(chat).match(/evt_\w+/g), ids.slice(0, 10))

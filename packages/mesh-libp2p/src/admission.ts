@@ -104,7 +104,9 @@ export class Admission {
       if (!equalBytes(certificate, this.#processMark)) throw this.#reportTwin(address)
     } else if (peer === undefined || !(await this.#admits(peer, certificate))) {
       this.#reportRejection(id, direction)
-      throw new Error(`${id} is not a member of this cluster`)
+      throw new Error(
+        `${id} is not a member of this cluster, or one of the two nodes waits for the handover of a new key`,
+      )
     }
     return { ...secured, connection: bytes.unwrap() }
   }

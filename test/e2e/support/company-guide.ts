@@ -32,11 +32,11 @@ export class CompanyGuide {
     this.#init = init
   }
 
-  /** Runs the section whose title starts so, and returns what it prints. */
-  async follow(start: string): Promise<string> {
+  /** Runs the section whose title starts so, and returns what it prints. @param only the place of one block. */
+  async follow(start: string, only?: number): Promise<string> {
     const { blocks } = SECTIONS.find(({ title }) => title.startsWith(start)) ?? assert.fail(`no section ${start}`)
     let printed = ''
-    for (const { kind, code: written } of blocks) {
+    for (const { kind, code: written } of only === undefined ? blocks : [blocks[only]]) {
       const code = written
         .replaceAll('https://alerts.example.org', this.#init.alerts)
         .replaceAll(/http:\/\/127\.0\.0\.1:(500\d)/g, `${this.#init.origin}/$1`)

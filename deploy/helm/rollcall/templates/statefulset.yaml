@@ -45,6 +45,24 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "rollcall.labels" . | nindent 14 }}
+      {{- if .Values.keylessNodes }}
+      initContainers:
+        - name: setup
+          image: {{ .Values.image | quote }}
+          args: [cluster, init, /data, --data, /cluster]
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: data
+              mountPath: /data
+            - name: cluster-key
+              mountPath: /cluster
+              readOnly: true
+      {{- end }}
       containers:
         - name: node
           image: {{ .Values.image | quote }}
@@ -70,6 +88,7 @@ spec:
               value: /dns4/$(POD_NAME).{{ $nodes }}/tcp/9001/ws
             - name: ROLLCALL_MESH_JOIN
               value: {{ join "," $join | quote }}
+            # Also without the key: this folder is read-only, so a node cannot create a cluster of its own.
             - name: ROLLCALL_MESH_CLUSTER_KEY_FILE
               value: /cluster/cluster.key
             {{- if .Values.settingsFileSecret }}
@@ -138,9 +157,11 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
+            {{- if not .Values.keylessNodes }}
             - name: cluster-key
               mountPath: /cluster
               readOnly: true
+            {{- end }}
             {{- if .Values.settingsFileSecret }}
             # Kubernetes would not update a file that is mounted with subPath.
             - name: settings
@@ -152,6 +173,9 @@ spec:
           secret:
             secretName: {{ .Values.clusterKeySecret }}
             defaultMode: 0440
+            {{- if .Values.keylessNodes }}
+            optional: true
+            {{- end }}
         {{- with .Values.settingsFileSecret }}
         - name: settings
           secret:

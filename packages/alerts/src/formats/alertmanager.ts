@@ -6,7 +6,7 @@ import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
 import { iso, linkOf, type Message, sentenceOf } from './message.ts'
 
-/** An alert ends by itself if no node repeats it within this time. A change of tools and a test fire this long. */
+/** An alert ends by itself if no node repeats it within this time. A change of tools, a use of the key and a test fire this long. */
 const FIRING_MS = 300_000
 const PATH = '/api/v2/alerts'
 
@@ -22,6 +22,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'approval.waiting': 'RollcallApprovalWaiting',
   'access.differs': 'RollcallAccessDiffers',
   'token.expiring': 'RollcallTokenExpiring',
+  'key.used': 'RollcallKeyUsed',
   test: 'RollcallTest',
 }
 

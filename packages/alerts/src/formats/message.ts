@@ -27,6 +27,7 @@ const PAGES: Readonly<Record<string, string>> = {
   'watcher.down': '/nodes',
   'access.differs': '/nodes',
   'token.expiring': '/teams',
+  'key.used': '/nodes',
 }
 
 /** Returns the page that tells more. */
@@ -68,6 +69,7 @@ export const sentenceOf = (event: AlertEvent): string => {
     'approval.waiting': `Service ${name} has new or changed definitions that wait for an admin: ${cause}. \`rollcall service approve ${name}\` shows the difference`,
     'access.differs': `The nodes control access differently: ${cause}`,
     'token.expiring': `The ${name}${event.handle ? ` of the team ${event.handle}` : ''} is in use, and ${cause}. ${event.remedy}`,
+    'key.used': `The cluster ${cause}. ${event.remedy}`,
     test: `Test of alerts from node ${name}`,
   }
   return maskControls(sentences[typeOf(event)] ?? `The alert about ${name} has ended`)

@@ -150,14 +150,15 @@ export class Ledger {
     return this.mutesAt(atMs).some(({ serviceId }) => serviceId === mutedAs(event))
   }
 
-  /** Removes the rows before the horizon, except those that a later event may still end. */
-  prune(): void {
+  /** Removes the rows before the horizon, except those that a later event may still end, and the last of each subject that `isNeeded`. */
+  prune(isNeeded: (subject: string) => boolean = () => false): void {
     this.#limit()
     const { horizonMs } = this
     const isOver = (event: AlertEvent, next: AlertEvent | undefined): boolean => {
       // Of two reports of one failure, only the first is sent.
       if (next !== undefined)
         return isOpen(next) && typeOf(next) === typeOf(event) ? this.isPast(next) : next.atMs < horizonMs
+      if (isNeeded(event.subject)) return false
       return event.type === 'left' ? event.atMs < horizonMs - LEFT_MS : !isOpen(event) && this.isPast(event)
     }
     const old: Row[] = [

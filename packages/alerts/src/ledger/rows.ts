@@ -18,7 +18,7 @@ const Names = Type.Array(Text)
 const EventRow = Type.Object({
   kind: Type.Literal('event'),
   id: Id,
-  /** An `AlertType`, or one of two that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node. */
+  /** An `AlertType`, or one that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node, and `known` an old use of the key. */
   type: Type.String({ maxLength: 64 }),
   /** Id of an entity, a service, a watcher or a node. For calls, `calls:` and the id of a service or a tunnel; for approvals, `approval:` and that of a service. */
   subject: Id,

@@ -4,7 +4,7 @@
  */
 import { type EntityVitals, isUp, type RegistryEvent, serviceIdOfEntity } from '@rollcall/core'
 import { type EntityId, isServiceId, isWatcher, type NodeId, parseEntryId } from '@rollcall/protocol'
-import { isAboutAccess } from '../event-types.ts'
+import { isAboutAccess, KEY_PREFIX } from '../event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -15,6 +15,7 @@ import { CALLS_PREFIX, CallFaults } from './calls.ts'
 import { Conditions } from './conditions.ts'
 import { judgeEntity } from './entities.ts'
 import type { Finding, Scene, Verdict } from './finding.ts'
+import { KeyUses } from './key-uses.ts'
 import { judgeNode } from './nodes.ts'
 import { judgeService, type Loss, lossOf } from './services.ts'
 import { ToolNames } from './tool-names.ts'
@@ -31,7 +32,7 @@ const RECONNECT_MS = 60_000
 
 interface Watched {
   readonly subject: string
-  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval' | 'access'
+  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval' | 'access' | 'key'
   /** The finding, the event that it follows, and the monotonic times since which it exists and is due. */
   open?: { finding: Finding; readonly after: string | undefined; readonly seenMs: number; dueMs?: number } | undefined
   /** Of a service: its last instance that left the registry. */
@@ -48,6 +49,7 @@ export interface Moment extends Pick<Scene, 'floorMs'> {
 }
 
 export class Watcher {
+  readonly keyUses: KeyUses
   readonly #init: AlertsInit
   readonly #ledger: Ledger
   readonly #conditions: Conditions
@@ -68,6 +70,7 @@ export class Watcher {
     this.#calls = new CallFaults(init)
     this.#approvals = new AwaitedApprovals(init)
     this.#access = new AccessRisks(init)
+    this.keyUses = new KeyUses(init, ledger)
     this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
   }
@@ -119,6 +122,7 @@ export class Watcher {
     for (const subject of this.#calls.read()) this.#watch(subject, 'calls')
     for (const subject of this.#approvals.read()) this.#watch(subject, 'approval')
     for (const subject of this.#access.read()) this.#watch(subject, 'access')
+    for (const subject of this.keyUses.read(turn !== undefined)) this.#watch(subject, 'key')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
     for (const [key, watched] of this.#watched) {
       if (left-- === 0) break
@@ -147,6 +151,7 @@ export class Watcher {
     if (type === 'tools.changed') this.#watch(subject, 'tools')
     else if (subject.startsWith(CALLS_PREFIX)) this.#watch(subject, 'calls')
     else if (subject.startsWith(APPROVAL_PREFIX)) this.#watch(subject, 'approval')
+    else if (subject.startsWith(KEY_PREFIX)) this.#watch(subject, 'key')
     else if (isAboutAccess(event)) this.#watch(subject, 'access')
     else if (id !== undefined) this.#watch(subject, isServiceId(id) ? 'service' : 'entity')
     if (serviceId === undefined || type !== 'entity.down') return
@@ -182,6 +187,7 @@ export class Watcher {
     if (about === 'calls') return this.#calls.judge(scene, subject)
     if (about === 'approval') return this.#approvals.judge(scene, subject)
     if (about === 'access') return this.#access.judge(scene, subject)
+    if (about === 'key') return this.keyUses.judge(subject)
     if (about === 'tools') return this.#approvals.isRequired ? undefined : judgeTools(scene, id)
     if (isServiceId(id)) return judgeService(scene, id, removed)
     const record = scene.vitals.entity(id)?.record

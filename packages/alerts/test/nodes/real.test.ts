@@ -25,7 +25,7 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
   const token = (await desk.call(['token', 'mint', '--quiet', '--file', desk.path('tokens')])).stdout.trim()
   const receivers = [
     { name: 'stuck', url: `${hook.url}/hangs/hidden-path`, format: 'slack' },
-    { name: 'broken', url: `${hook.url}/fails?key=hidden-query` },
+    { name: 'broken', url: `${hook.url}/fails?key=hidden-query`, types: ['entity.down', 'entity.up', 'node.down'] },
     { name: 'pager', url: manager.url, format: 'alertmanager', types: ['entity.down'] },
   ]
   const settings = ['alerts.down_after_seconds=0', 'alerts.up_after_seconds=0']

@@ -29,13 +29,17 @@ export const startWebhook = async (
   host = '127.0.0.1',
 ) => {
   const secret = newSecret()
-  const seen = { events: [] as Arrival[], messages: 0, invalid: 0, hanging: 0, authorization: '' }
+  const seen = { events: [] as Arrival[], keyUses: new Map(), messages: 0, invalid: 0, hanging: 0, authorization: '' }
   const server = createServer(async (request, response) => {
     if (request.url?.startsWith('/hangs')) return void seen.hanging++
     if (request.url?.startsWith('/fails')) return void response.writeHead(500).end()
     try {
       const message = new Webhook(secret).verify(await text(request), request.headers as Record<string, string>)
-      const { events } = (message as { data: { events: Arrival[] } }).data
+      const all = (message as { data: { events: Arrival[] } }).data.events
+      // Setting up a cluster causes these, so they are kept apart from the incidents of a test.
+      for (const event of all) if (event.type === 'key.used') seen.keyUses.set(event.id, event)
+      const events = all.filter(({ id }) => !seen.keyUses.has(id))
+      if (events.length === 0) return void response.writeHead(204).end()
       seen.events.push(...events.map((event) => ({ ...event, atMs: performance.now() })))
       seen.messages++
       seen.authorization = request.headers.authorization ?? ''

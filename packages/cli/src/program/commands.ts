@@ -11,6 +11,7 @@ import { bans } from '../commands/bans.ts'
 import { call } from '../commands/call.ts'
 import { clusterApply } from '../commands/cluster-apply.ts'
 import { clusterExport } from '../commands/cluster-export.ts'
+import { clusterInit } from '../commands/cluster-init.ts'
 import { clusterInvite } from '../commands/cluster-invite.ts'
 import { clusterRekey } from '../commands/cluster-rekey.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
@@ -124,6 +125,7 @@ export const COMMANDS: Commands = {
       verbs: {
         apply: clusterApply,
         export: clusterExport,
+        init: clusterInit,
         invite: clusterInvite,
         remove: clusterRemove,
         rekey: clusterRekey,

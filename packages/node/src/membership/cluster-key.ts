@@ -52,8 +52,15 @@ export const readClusterKey = async (path: string): Promise<ClusterKey | undefin
 }
 
 /** Creates the key of a new cluster. Nodes that start at the same time with the same file get the same key. */
-export const createClusterKey = async (path: string): Promise<ClusterKey> =>
-  signerOf(path, (await loadSeedFile(path)).seed)
+export const createClusterKey = async (path: string): Promise<ClusterKey> => {
+  const { seed } = await loadSeedFile(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EROFS') throw error
+    throw new ClusterKeyError(
+      `this node belongs to no cluster, and there is no cluster key at ${path}, whose folder is read-only. Put the key there. If nodes do not hold the key, give it to their set-up, \`rollcall cluster init\`, and run that first.`,
+    )
+  })
+  return signerOf(path, seed)
+}
 
 const FORMAT = 1
 

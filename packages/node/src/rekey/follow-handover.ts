@@ -14,7 +14,7 @@ import { isAmong, type Membership } from '../membership/saved-membership.ts'
 import { decodeHandover, HANDOVER_BYTES_MAX, type Handover } from './handover-file.ts'
 import { takeHandover } from './take-handover.ts'
 
-interface Found {
+export interface Found {
   readonly path: string
   readonly handover: Handover
 }
@@ -33,18 +33,13 @@ export const followHandover = async (
     return { copies, retiredKeys }
   }
   const next = found.find((one) => isAmong(retiredBy(one), stored.clusterKey) && !isAmong(retiredKeys, keyOf(one)))
-  const isOfCluster = (one: Found): boolean =>
-    isAmong([keyOf(one), ...retiredBy(one)], stored.clusterKey) || isAmong(stored.retiredKeys, keyOf(one))
-  const foreign = found.find((one) => !isOfCluster(one))
+  const foreign = found.find((one) => !isOfCluster(one, stored))
   if (foreign !== undefined)
     throw new ClusterKeyError(
       `${foreign.path} is the handover of another cluster, or of another run of \`rollcall cluster rekey\` than the one that this node has followed. Nothing was changed. If the file is wrong, delete it. If the node has followed the wrong run, move its store and ${MEMBERSHIP_FILE} away, and start it again: it then says how to invite it.`,
     )
-  if (next !== undefined) {
-    // The file knows the members that have joined since a backup.
-    const { members } = copies.at(-1) ?? stored
-    return { copies: [await takeHandover(init, next.handover, { ...stored, members })], retiredKeys }
-  }
+  if (next !== undefined)
+    return { copies: [await takeHandover(init, next.handover, stored, copies.at(-1) ?? stored)], retiredKeys }
   if (isAmong(retiredKeys, stored.clusterKey))
     throw new ClusterKeyError(
       `the store in ${init.config.node.dataDir} is older than the present cluster key, as after a restore. Copy the latest file ${HANDOVER_FILE} into that directory, or move the store away, so that the node fetches everything from its peers.`,
@@ -66,8 +61,11 @@ const requireKeyOf = async ({ config, invitation }: MembershipInit, found: reado
     )
 }
 
-const keyOf = ({ handover }: Found): Uint8Array => handover.clusterKey
-const retiredBy = ({ handover }: Found): readonly Uint8Array[] => handover.first.rekey.retiredKeys
+export const keyOf = ({ handover }: Found): Uint8Array => handover.clusterKey
+export const retiredBy = ({ handover }: Found): readonly Uint8Array[] => handover.first.rekey.retiredKeys
+
+export const isOfCluster = (one: Found, { clusterKey, retiredKeys }: Membership): boolean =>
+  isAmong([keyOf(one), ...retiredBy(one)], clusterKey) || isAmong(retiredKeys, keyOf(one))
 
 /** Nodes that share the folder of their key need only one copy. */
 const findHandovers = async (config: Config): Promise<readonly Found[]> => {
@@ -81,7 +79,7 @@ const findHandovers = async (config: Config): Promise<readonly Found[]> => {
   return found.filter((one) => one !== undefined)
 }
 
-const readHandover = async (path: string): Promise<Found | undefined> => {
+export const readHandover = async (path: string): Promise<Found | undefined> => {
   const unusable = (problem: string): never => {
     throw new ClusterKeyError(`cannot use the handover ${path}: ${problem}. Nothing was changed. Copy the file again.`)
   }

@@ -1,0 +1,107 @@
+/**
+ * Does for a data directory what a starting node does with the cluster key, so that the node never needs to see that key (C11).
+ * It does not open the store, because Compose repeats the set-up while nodes run.
+ */
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
+import { writeSecretFile } from '@rollcall/identity/node'
+import { equalBytes, issueCertificate, type NodeId } from '@rollcall/protocol'
+import type { Config } from '../config/index.ts'
+import { type Found, isOfCluster, keyOf, readHandover, retiredBy } from '../rekey/follow-handover.ts'
+import { isValid } from './certificate.ts'
+import { type ClusterKey, ClusterKeyError, clusterKeyFile, createClusterKey, readConfiguredKey } from './cluster-key.ts'
+import { isAmong, type Membership, readMembershipFile, writeMembershipFile } from './saved-membership.ts'
+
+export interface SetUpNode {
+  readonly dataDir: string
+  readonly nodeId: NodeId
+  /** False if it was a member before. */
+  readonly isAdmitted: boolean
+  readonly gotHandover: boolean
+}
+
+export interface SetUp {
+  readonly keyFile: string
+  readonly key: 'created' | 'present' | 'missing' | 'retired'
+  readonly nodes: readonly SetUpNode[]
+}
+
+interface Folder {
+  readonly dataDir: string
+  readonly saved: Membership | undefined
+  readonly isMember: boolean
+  /** The node has started before, so its store has a copy of its membership. */
+  readonly hasRun: boolean
+}
+
+/** @throws ClusterKeyError before it has changed a directory. */
+export const setUpNodes = async (config: Config, dataDirs: readonly string[], nowMs: number): Promise<SetUp> => {
+  const file = clusterKeyFile(config)
+  const handover = await readHandover(join(dirname(file.path), HANDOVER_FILE))
+  const folders = await Promise.all(dataDirs.map(readFolder))
+  const found = await readConfiguredKey(file)
+  const isNew = found === undefined && handover === undefined && dataDirs.every(isUnused)
+  const retiredKeys = [
+    ...folders.flatMap(({ saved }) => saved?.retiredKeys ?? []),
+    ...(handover ? retiredBy(handover) : []),
+  ]
+  const isRetired = found !== undefined && isAmong(retiredKeys, found.publicKey)
+  const key = isNew ? await createClusterKey(file.path) : isRetired ? undefined : found
+  for (const folder of folders) await requireOneCluster(folder, handover, key && { ...key, path: file.path })
+  const stranger = folders.find(({ isMember, hasRun }) => !isMember && !hasRun)
+  if (key === undefined && stranger !== undefined)
+    throw new ClusterKeyError(
+      `the node in ${stranger.dataDir} must be admitted, but the cluster key at ${file.path} ${isRetired ? 'was replaced' : 'is missing'}. Nothing was changed. Put the present key there.`,
+    )
+  const nodes: SetUpNode[] = []
+  for (const folder of folders) {
+    const { dataDir, saved, isMember } = folder
+    const { nodeId } = await loadNodeKey(dataDir)
+    const gotHandover = handover !== undefined && (await passOn(handover, folder))
+    const isAdmitted = !isMember && key !== undefined
+    if (isAdmitted) {
+      const granted = { clusterKey: key.publicKey, certificate: issueCertificate(key, nodeId, nowMs) }
+      await writeMembershipFile(join(dataDir, MEMBERSHIP_FILE), { addresses: [], members: [], ...saved, ...granted })
+    }
+    nodes.push({ dataDir, nodeId, isAdmitted, gotHandover })
+  }
+  return { keyFile: file.path, key: isNew ? 'created' : isRetired ? 'retired' : key ? 'present' : 'missing', nodes }
+}
+
+const isUnused = (dataDir: string): boolean =>
+  ![KEY_FILE, MEMBERSHIP_FILE, HANDOVER_FILE, 'store'].some((name) => existsSync(join(dataDir, name)))
+
+const readFolder = async (dataDir: string): Promise<Folder> => {
+  const file = await readMembershipFile(join(dataDir, MEMBERSHIP_FILE))
+  const saved = file === undefined || 'problem' in file ? undefined : file
+  const hasKey = existsSync(join(dataDir, KEY_FILE))
+  const isMember = hasKey && saved !== undefined && (await isValid(saved, (await loadNodeKey(dataDir)).nodeId))
+  return { dataDir, saved, isMember, hasRun: hasKey && existsSync(join(dataDir, 'store')) }
+}
+
+const requireOneCluster = async (
+  { dataDir, saved }: Folder,
+  handover: Found | undefined,
+  key: (ClusterKey & { readonly path: string }) | undefined,
+): Promise<void> => {
+  if (saved !== undefined && handover !== undefined && !isOfCluster(handover, saved))
+    throw new ClusterKeyError(
+      `${handover.path} is the handover of another cluster, or of another run of \`rollcall cluster rekey\` than the one that the node in ${dataDir} has followed. Nothing was changed. Put the right file there, or delete it.`,
+    )
+  const expected = [saved?.clusterKey ?? [], handover ? keyOf(handover) : []].flat()
+  if (key === undefined || expected.length === 0 || isAmong(expected, key.publicKey)) return
+  // A handover that is too large for a Secret is copied straight into the directory.
+  const own = await readHandover(join(dataDir, HANDOVER_FILE))
+  if (own === undefined || !equalBytes(keyOf(own), key.publicKey))
+    throw new ClusterKeyError(
+      `${key.path} is not the cluster key of the node in ${dataDir}. Nothing was changed. To replace the key, run \`rollcall cluster rekey\` with the old one, and put both files of that run into ${dirname(key.path)}.`,
+    )
+}
+
+/** Returns true if it wrote the file. A node that has the new key needs it only for a restore, and may hold a later one. */
+const passOn = async (handover: Found, { dataDir, saved }: Folder): Promise<boolean> => {
+  const overwrite = saved !== undefined && isAmong(retiredBy(handover), saved.clusterKey)
+  return writeSecretFile(join(dataDir, HANDOVER_FILE), await readFile(handover.path), { overwrite })
+}
