@@ -63,4 +63,6 @@ export const PINNED: readonly Pinned[] = [
   { seed: '6997227', found: 'the beat of a slow clock seemed to be from before the restart of its node (U5)' },
   { seed: '1354250', found: 'the checker expected true time from a node whose clock was 55 minutes behind (M4)' },
   { seed: '8397773', found: 'the checker expected the entries of a disk that was erased before the sync (S4b)' },
+  { seed: '5632131', found: 'a restarted node believed a report whose refutation it had missed (U3b)' },
+  { seed: '5632281', found: 'the checker expected a tombstone that its node had removed as from the future (C7a)' },
 ]

@@ -248,6 +248,21 @@ test('U3a: a false report does not last if the entity connects to a node that ha
   await scene.settle()
 })
 
+test('U3b: a false report does not last at a node that has missed the refutation of a later one', async () => {
+  const scene = await Scene.begin({ nodes: 2 })
+  const actor = await scene.registered(1)
+  await scene.pass(SECOND)
+  const [home, other] = [0, 1].map((at) => scene.world.node(at).runtime.inside.state)
+  const timeMs = Math.floor(scene.world.trueMs()) + MINUTE
+  home.entities.get(actor.id).live.suspicion = { timeMs, count: 1, isRefuted: true }
+  other.entities.get(actor.id).live.suspicion = { timeMs: timeMs - SECOND, count: 1, isRefuted: false }
+  actor.startBeating(0)
+  await scene.pass(SECOND)
+  scene.expectAll(actor, 'active')
+  assert.deepEqual([...other.suspects], [])
+  await scene.settle()
+})
+
 // n1    down …    starts, and gets a beat that is dated before its start    paused    resumes
 // n2              suspects both entities, and then only the one that has not returned
 test('U5: an entity with a slow clock is not taken for one that its node has lost in a restart', async () => {

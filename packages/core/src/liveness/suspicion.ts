@@ -85,7 +85,12 @@ export const receiveSuspicion = (
     if (!delta.isRefuted && knowsUngossipedBeat(live, delta.timeMs)) gossipBeat(context, entity)
     return
   }
-  if (live.suspicion !== undefined && compareSuspicions(delta, live.suspicion) <= 0) return
+  if (live.suspicion !== undefined && compareSuspicions(delta, live.suspicion) <= 0) {
+    // A node that has missed the refutation, as during a restart, believes this report (U3b).
+    if (source === 'gossip' && !delta.isRefuted && live.suspicion.isRefuted && isConnected(state, entity))
+      context.gossip(deltaOf(delta.id, live.suspicion))
+    return
+  }
   // What one member says in private, the node with the connection could not refute (U6).
   if (source === 'doubts' && !delta.isRefuted) publish(context, entity, delta)
   else adopt(context, entity, delta)

@@ -47,6 +47,12 @@ class NoResurrection implements Checker {
     this.#update(node, id, after)
   }
 
+  /** A node whose clock is far behind removes its tombstones as from the future (C7a). Sync must bring them back in the end. */
+  removed(node: SimNode, id: EntityId): void {
+    const before = this.#latest.get(node)?.get(id)
+    if (before !== undefined && isAhead(node, newestOperationMs(before))) this.#latest.get(node)?.delete(id)
+  }
+
   settled(): void {
     for (const [id, operations] of this.#world.ledger.operations()) {
       for (const operation of operations) {
