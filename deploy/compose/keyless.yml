@@ -1,6 +1,6 @@
 # Keeps the cluster key from the running nodes of docker-compose.yml, in a new cluster or in one that exists.
 #
-#   echo COMPOSE_FILE=docker-compose.yml:deploy/compose/keyless.yml >> .env
+#   cp -n deploy/compose/keyless.yml docker-compose.override.yml
 #   docker compose up -d
 #   docker compose run --rm -T setup team create payments      any command that needs the key
 #
@@ -23,7 +23,7 @@ services:
     volumes: ["cluster:/cluster", "node-a:/nodes/a", "node-b:/nodes/b", "node-c:/nodes/c"]
     healthcheck:
       disable: true
-    # Its output can be a token, which must not reach a collector of logs.
+    # Its output can be a token, so it must not go to the engine's default driver, such as syslog. `run --rm` deletes this log.
     logging:
       driver: json-file
     read_only: true

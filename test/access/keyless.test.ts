@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { restoreBackup } from '@rollcall/data'
+import { makeBackup, restoreBackup } from '@rollcall/data'
 import { contentOf } from '../releases/fixture.ts'
 import { Machines } from './machines.ts'
 
@@ -39,6 +39,7 @@ test('C11: the nodes form a cluster without the key, and the set-up can be repea
 
 test('C11: a missing key, a swapped key and a damaged handover change nothing, and say why', async () => {
   await b.stop()
+  await makeBackup(b.data, inFolder('with-key.backup'), { overwrite: false })
   const [before, wrong] = [contentOf(b.data), inFolder('wrong')]
   const refused = (pattern) => machines.refused(initOf('c', 'b'), withKeyIn(wrong), pattern)
   await refused(/must be admitted, but the cluster key at \S+ is missing/)
@@ -80,4 +81,10 @@ test('a backup from before the new key opens on an empty volume', async () => {
   const at = await machines.add('restored', undefined, [`mesh.join=${a.mesh}`])
   await at.ready()
   await machines.done('team token payments', { key: next, at })
+})
+
+test('C10e: beside the new key alone, such a backup does not open under the old one', async () => {
+  await restoreBackup(inFolder('with-key.backup'), inFolder('stale'), { replace: false })
+  rmSync(join(next, 'handover'))
+  await machines.refused(initOf('stale'), withKeyIn(next), /is not the one that has signed/)
 })

@@ -50,7 +50,7 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
     assert.deepEqual(await starts(), before)
     await guide.follow('3.')
     await guide.isListed()
-    await machine.shell(COPY_KEY)
+    await machine.shell(`rm cluster.key\n${COPY_KEY}`)
     await replaceKey(REKEY_BY_SETUP, 'run --rm -T setup')
     for (const node of NODES)
       assert.equal(await machine.shell(`docker compose exec -T ${node} find /cluster /data -name cluster.key`), '')

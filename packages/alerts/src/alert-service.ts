@@ -173,7 +173,7 @@ export class AlertService implements Alerts {
     }
     if (isCurrent && nowMs - last.pruneMs >= PRUNE_MS) {
       last.pruneMs = nowMs
-      this.#ledger.prune((subject) => this.#watcher.keyUses.isNeeded(subject))
+      this.#ledger.prune()
       for (const { backlog } of this.#allSenders.values()) backlog.sift()
     }
     void this.#share()

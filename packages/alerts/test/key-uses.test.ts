@@ -1,7 +1,7 @@
 /** The alert about a use of the cluster key. Step 15 of the story covers a new key. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { signDecision } from '@rollcall/protocol'
+import { formatPolicySettings, OPEN_SETTINGS, signDecision } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Ledger } from '../src/ledger/ledger.ts'
 import { KeyUses } from '../src/watch/key-uses.ts'
@@ -44,8 +44,16 @@ test('W8: each policy is one alert, and a node that joins is one more and repeat
   world.node(1).join = []
   await world.startNode(world.node(1))
   await world.pass(30)
-  const first = await decide(world, { kind: 'policy', policy: { replaces: [], text: '{}' } }, world.node(1))
-  await decide(world, { kind: 'policy', policy: { replaces: [first], text: '{}' } }, world.node(1))
+  const first = await decide(
+    world,
+    { kind: 'policy', policy: { replaces: [], text: formatPolicySettings(OPEN_SETTINGS) } },
+    world.node(1),
+  )
+  await decide(
+    world,
+    { kind: 'policy', policy: { replaces: [first], text: formatPolicySettings(OPEN_SETTINGS) } },
+    world.node(1),
+  )
   assert.deepEqual(await heard(world), ['key.used policy, key.used policy'])
   world.node(0).settings = { name: 'late' }
   await world.startAll(0)
@@ -68,7 +76,7 @@ test('W8: what is older than the first receiver is no alert, unlike what happens
   assert.deepEqual(await heard(world), ['key.used token bbbbbbbbbbbb'])
 })
 
-test('W8: the ledger remembers a token for longer than other events, and forgets a removed member', async () => {
+test('W8: the ledger remembers a token for longer than other events', async () => {
   const world = await World.start(2, [])
   await decide(world, tokenOf('a'))
   let days = 0
@@ -77,11 +85,8 @@ test('W8: the ledger remembers a token for longer than other events, and forgets
   const uses = new KeyUses({ registry: world.node(0).registry, clock }, ledger)
   const reported = () => [...uses.read(true)].filter((subject) => uses.judge(subject))
   assert.deepEqual(reported(), [])
-  await decide(world, { kind: 'remove', subjects: [world.node(1).id] })
-  assert.deepEqual(reported(), [])
   days = 100
-  ledger.prune((subject) => uses.isNeeded(subject))
+  ledger.prune()
   await decide(world, tokenOf('b'))
   assert.deepEqual(reported(), ['key:token:bbbbbbbbbbbb'])
-  assert.ok(!JSON.stringify([...ledger.chains()]).includes(world.node(1).id))
 })

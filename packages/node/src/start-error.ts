@@ -3,7 +3,7 @@ import { StoreError } from '@rollcall/core'
 import { NodeKeyError, storeSentence } from '@rollcall/data'
 import { ListenError, listenError } from '@rollcall/http'
 import type { Config } from './config/index.ts'
-import { ClusterKeyError } from './membership/index.ts'
+import { ClusterKeyError } from './membership/cluster-key.ts'
 
 export class StartError extends Error {
   constructor(message: string, options?: ErrorOptions) {

@@ -78,7 +78,7 @@ export const rekey = ({ quick }) =>
       ...[...new Set(outcomes)].map((outcome) => count(`calls: ${outcome}`, outcomes, (one) => one === outcome)),
       count('calls that ran twice', runsIn(file, outcomes.length), (runs) => runs > 1, NONE),
       ...Object.entries({ registrations: agents, disables }).flatMap(([what, all]) => [
-        count(`${what} acknowledged`, all, (one) => one.isAcknowledged),
+        count(`${what} acknowledged`, all, (one) => one.isAcknowledged, { is: 'at least', value: 1 }),
         count(`${what} refused`, all, (one) => !one.isAcknowledged),
         count(`${what} acknowledged and lost`, all, (one) => one.isAcknowledged && one.isLost, NONE),
       ]),

@@ -2,7 +2,7 @@
 
 import type { Clock } from '@rollcall/core'
 import { compareText } from '@rollcall/protocol'
-import { isOpen, typeOf } from '../event-types.ts'
+import { isOpen, KEY_PREFIX, typeOf } from '../event-types.ts'
 import { type AlertEvent, type Delivery, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
 
 /** Time for which an event is retried and its delivery remembered. */
@@ -150,15 +150,16 @@ export class Ledger {
     return this.mutesAt(atMs).some(({ serviceId }) => serviceId === mutedAs(event))
   }
 
-  /** Removes the rows before the horizon, except those that a later event may still end, and the last of each subject that `isNeeded`. */
-  prune(isNeeded: (subject: string) => boolean = () => false): void {
+  /** Removes the rows before the horizon, except those that a later event may still end. */
+  prune(): void {
     this.#limit()
     const { horizonMs } = this
     const isOver = (event: AlertEvent, next: AlertEvent | undefined): boolean => {
+      // Without its event, an old use of the cluster key would be reported again (W8).
+      if (event.subject.startsWith(KEY_PREFIX)) return false
       // Of two reports of one failure, only the first is sent.
       if (next !== undefined)
         return isOpen(next) && typeOf(next) === typeOf(event) ? this.isPast(next) : next.atMs < horizonMs
-      if (isNeeded(event.subject)) return false
       return event.type === 'left' ? event.atMs < horizonMs - LEFT_MS : !isOpen(event) && this.isPast(event)
     }
     const old: Row[] = [

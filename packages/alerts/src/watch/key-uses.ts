@@ -1,6 +1,6 @@
 /**
  * Reports each new admin token, member, policy and key once (W8). A thief can backdate what they sign, so no date says what is new.
- * Instead, the ledger keeps an event for each of them for as long as the cluster has it.
+ * Instead, the ledger keeps an event for each of them.
  */
 import { nodeName } from '@rollcall/core'
 import { type NodeId, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
@@ -29,7 +29,6 @@ export class KeyUses {
   readonly #ledger: Ledger
   #version = ''
   /** Undefined until the node has synced. */
-  #subjects: ReadonlySet<string> | undefined
   #subjectsAtStart: ReadonlySet<string> | undefined
   /** Also has a member that was removed again before its alert. */
   readonly #unreported = new Map<string, Use>()
@@ -66,11 +65,6 @@ export class KeyUses {
     return use && { type: 'key.used', holdMs, evidence: [], describe: () => ({ ...use, remedy: REMEDY }) }
   }
 
-  /** Returns true if this subject would be reported again without its event. */
-  isNeeded(subject: string): boolean {
-    return subject.startsWith(KEY_PREFIX) && (subject === BASELINE || this.#subjects?.has(subject) !== false)
-  }
-
   #refresh(): void {
     const { cluster, rules, vitals } = this.#init.registry
     const members = vitals.members().map((id) => ({ id, name: vitals.member(id)?.name }))
@@ -88,8 +82,7 @@ export class KeyUses {
     for (const [subject, use] of uses)
       if (this.#ledger.latest(subject) === undefined) this.#unreported.set(subject, use)
     this.#version = version
-    this.#subjects = new Set([...uses.keys(), memberSubject(cluster.nodeId, decisions)])
-    this.#subjectsAtStart ??= this.#subjects
+    this.#subjectsAtStart ??= new Set([...uses.keys(), memberSubject(cluster.nodeId, decisions)])
   }
 }
 

@@ -49,7 +49,6 @@ export interface Moment extends Pick<Scene, 'floorMs'> {
 }
 
 export class Watcher {
-  readonly keyUses: KeyUses
   readonly #init: AlertsInit
   readonly #ledger: Ledger
   readonly #conditions: Conditions
@@ -57,6 +56,7 @@ export class Watcher {
   readonly #calls: CallFaults
   readonly #approvals: AwaitedApprovals
   readonly #access: AccessRisks
+  readonly #keyUses: KeyUses
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
   readonly #lastLabels: Scene['lastLabels'] = new Map()
@@ -70,7 +70,7 @@ export class Watcher {
     this.#calls = new CallFaults(init)
     this.#approvals = new AwaitedApprovals(init)
     this.#access = new AccessRisks(init)
-    this.keyUses = new KeyUses(init, ledger)
+    this.#keyUses = new KeyUses(init, ledger)
     this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
   }
@@ -122,7 +122,7 @@ export class Watcher {
     for (const subject of this.#calls.read()) this.#watch(subject, 'calls')
     for (const subject of this.#approvals.read()) this.#watch(subject, 'approval')
     for (const subject of this.#access.read()) this.#watch(subject, 'access')
-    for (const subject of this.keyUses.read(turn !== undefined)) this.#watch(subject, 'key')
+    for (const subject of this.#keyUses.read(turn !== undefined)) this.#watch(subject, 'key')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
     for (const [key, watched] of this.#watched) {
       if (left-- === 0) break
@@ -187,7 +187,7 @@ export class Watcher {
     if (about === 'calls') return this.#calls.judge(scene, subject)
     if (about === 'approval') return this.#approvals.judge(scene, subject)
     if (about === 'access') return this.#access.judge(scene, subject)
-    if (about === 'key') return this.keyUses.judge(subject)
+    if (about === 'key') return this.#keyUses.judge(subject)
     if (about === 'tools') return this.#approvals.isRequired ? undefined : judgeTools(scene, id)
     if (isServiceId(id)) return judgeService(scene, id, removed)
     const record = scene.vitals.entity(id)?.record

@@ -13,8 +13,10 @@ export const clusterInit = (
   ).argument('<dir...>', 'data directory of each node; if all are new and there is no key, it is created')
   return async (context, folders, options) => {
     const dataDirs = folders.map((folder) => context.path(folder, 'data directory'))
+    const warn = (text: string): void => context.warn(text)
+    const log = { debug: () => undefined, info: (text: string) => context.note(text), warn, error: warn }
     const { key, keyFile, nodes } = await withClusterKey(context, options, (config, { setUpNodes }) =>
-      setUpNodes(config, dataDirs, context.nowMs()),
+      setUpNodes({ config, nowMs: context.nowMs(), log }, dataDirs),
     )
     context.result({
       json: {

@@ -99,13 +99,9 @@ export const membershipRows = ({ clusterKey, certificate, addresses, retiredKeys
 
 /** Writes both copies, each atomically. The lock of the store keeps other processes from the file. */
 export const saveMembership = async (store: Store, path: string, membership: Membership): Promise<void> => {
-  await store.write(membershipRows(membership), { durable: true })
-  await writeMembershipFile(path, membership)
-}
-
-export const writeMembershipFile = async (path: string, membership: Membership): Promise<void> => {
   const { clusterKey, certificate, addresses } = membership
   const members = membership.members.slice(0, LIMITS.membersMax)
+  await store.write(membershipRows(membership), { durable: true })
   const content = {
     format: FORMAT,
     cluster_public_key: Buffer.from(clusterKey).toString('base64url'),

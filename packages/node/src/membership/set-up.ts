@@ -1,18 +1,19 @@
 /**
  * Does for a data directory what a starting node does with the cluster key, so that the node never needs to see that key (C11).
- * It does not open the store, because Compose repeats the set-up while nodes run.
+ * It does not open the store of a member, because Compose repeats the set-up while nodes run.
  */
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
+import { createStore, HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
 import { writeSecretFile } from '@rollcall/identity/node'
-import { equalBytes, issueCertificate, type NodeId } from '@rollcall/protocol'
-import type { Config } from '../config/index.ts'
+import { equalBytes, type NodeId } from '@rollcall/protocol'
 import { type Found, isOfCluster, keyOf, readHandover, retiredBy } from '../rekey/follow-handover.ts'
+import { startError } from '../start-error.ts'
 import { isValid } from './certificate.ts'
 import { type ClusterKey, ClusterKeyError, clusterKeyFile, createClusterKey, readConfiguredKey } from './cluster-key.ts'
-import { isAmong, type Membership, readMembershipFile, writeMembershipFile } from './saved-membership.ts'
+import { establishMembership, type MembershipInit } from './membership.ts'
+import { isAmong, type Membership, readMembershipFile } from './saved-membership.ts'
 
 export interface SetUpNode {
   readonly dataDir: string
@@ -36,9 +37,11 @@ interface Folder {
   readonly hasRun: boolean
 }
 
-/** @throws ClusterKeyError before it has changed a directory. */
-export const setUpNodes = async (config: Config, dataDirs: readonly string[], nowMs: number): Promise<SetUp> => {
-  const file = clusterKeyFile(config)
+type SetUpInit = Pick<MembershipInit, 'config' | 'nowMs' | 'log'>
+
+/** @throws ClusterKeyError */
+export const setUpNodes = async (init: SetUpInit, dataDirs: readonly string[]): Promise<SetUp> => {
+  const file = clusterKeyFile(init.config)
   const handover = await readHandover(join(dirname(file.path), HANDOVER_FILE))
   const folders = await Promise.all(dataDirs.map(readFolder))
   const found = await readConfiguredKey(file)
@@ -57,17 +60,31 @@ export const setUpNodes = async (config: Config, dataDirs: readonly string[], no
     )
   const nodes: SetUpNode[] = []
   for (const folder of folders) {
-    const { dataDir, saved, isMember } = folder
+    const { dataDir, isMember } = folder
+    const isAdmitted = !isMember && key !== undefined
+    if (isAdmitted) await admit(init, dataDir)
     const { nodeId } = await loadNodeKey(dataDir)
     const gotHandover = handover !== undefined && (await passOn(handover, folder))
-    const isAdmitted = !isMember && key !== undefined
-    if (isAdmitted) {
-      const granted = { clusterKey: key.publicKey, certificate: issueCertificate(key, nodeId, nowMs) }
-      await writeMembershipFile(join(dataDir, MEMBERSHIP_FILE), { addresses: [], members: [], ...saved, ...granted })
-    }
     nodes.push({ dataDir, nodeId, isAdmitted, gotHandover })
   }
   return { keyFile: file.path, key: isNew ? 'created' : isRetired ? 'retired' : key ? 'present' : 'missing', nodes }
+}
+
+/** Takes the first steps of a start, so a restored store meets the same checks as at a node that has the key. */
+const admit = async ({ config: given, nowMs, log }: SetUpInit, dataDir: string): Promise<void> => {
+  const { path, isChosen } = clusterKeyFile(given)
+  const mesh = isChosen ? given.mesh : { ...given.mesh, clusterKeyFile: path }
+  const config = { ...given, mesh, node: { ...given.node, dataDir } }
+  const store = createStore(join(dataDir, 'store'), undefined, log)
+  try {
+    await mkdir(dataDir, { recursive: true, mode: 0o700 })
+    await store.open()
+    await establishMembership({ config, store, invitation: undefined, nowMs, log }).finally(() => store.close())
+  } catch (error) {
+    throw error instanceof ClusterKeyError
+      ? error
+      : new ClusterKeyError(startError('data directory', error, config).message)
+  }
 }
 
 const isUnused = (dataDir: string): boolean =>

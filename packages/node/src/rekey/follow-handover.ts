@@ -38,8 +38,11 @@ export const followHandover = async (
     throw new ClusterKeyError(
       `${foreign.path} is the handover of another cluster, or of another run of \`rollcall cluster rekey\` than the one that this node has followed. Nothing was changed. If the file is wrong, delete it. If the node has followed the wrong run, move its store and ${MEMBERSHIP_FILE} away, and start it again: it then says how to invite it.`,
     )
-  if (next !== undefined)
-    return { copies: [await takeHandover(init, next.handover, stored, copies.at(-1) ?? stored)], retiredKeys }
+  if (next !== undefined) {
+    // The file knows the members that have joined since a backup.
+    const { members } = copies.at(-1) ?? stored
+    return { copies: [await takeHandover(init, next.handover, { ...stored, members })], retiredKeys }
+  }
   if (isAmong(retiredKeys, stored.clusterKey))
     throw new ClusterKeyError(
       `the store in ${init.config.node.dataDir} is older than the present cluster key, as after a restore. Copy the latest file ${HANDOVER_FILE} into that directory, or move the store away, so that the node fetches everything from its peers.`,

@@ -41,21 +41,16 @@ import type { Handover } from './handover-file.ts'
 /** The log and the audit chain name this many changes of each kind, and count the rest. */
 const NAMED_MAX = 200
 
-/**
- * @param before has the key that has signed what is in the store.
- * @param latest is newer after a restore. It knows the members that have joined since, or has a certificate from `cluster init`.
- * @throws ClusterKeyError before it has changed anything.
- */
+/** @param before has the key that has signed what is in the store. @throws ClusterKeyError before it has changed anything. */
 export const takeHandover = async (
   init: MembershipInit,
   handover: Handover,
   before: Membership,
-  latest: Membership,
 ): Promise<Membership> => {
   const { config, store, log } = init
   const { clusterKey, certificates, first } = handover
   const { nodeId, signer } = await loadNodeKey(config.node.dataDir, init.invitation?.seed)
-  const certificate = certificates.get(nodeId) ?? (await lateCertificate(init, handover, { before, latest }, nodeId))
+  const certificate = certificates.get(nodeId) ?? (await lateCertificate(init, handover, before, nodeId))
   const handed = {
     decisions: handover.decisions.map((bytes) => readable(decodeDecision(bytes))),
     rules: handover.rules.map((bytes) => readable(decodeRule(bytes))),
@@ -71,7 +66,7 @@ export const takeHandover = async (
     old: isNext ? old : { decisions: [], rules: [] },
     signer: config.node.mode === 'edge' ? undefined : { ...signer, certificate },
   })
-  const members = latest.members.filter(({ id }) => certificates.has(id))
+  const members = before.members.filter(({ id }) => certificates.has(id))
   const membership = { ...before, clusterKey, certificate, retiredKeys, members }
   const lines = [
     ...linesOf(now),
@@ -96,11 +91,10 @@ export const takeHandover = async (
 const lateCertificate = async (
   { config, invitation, nowMs }: MembershipInit,
   { clusterKey }: Handover,
-  { before, latest }: Readonly<Record<'before' | 'latest', Membership>>,
+  before: Membership,
   nodeId: NodeId,
 ): Promise<Uint8Array> => {
-  for (const { certificate } of [invitation ?? [], latest].flat())
-    if (await isValid({ certificate, clusterKey }, nodeId)) return certificate
+  if (invitation !== undefined && (await isValid({ ...invitation, clusterKey }, nodeId))) return invitation.certificate
   const key = (await isValid(before, nodeId)) ? undefined : await readConfiguredKey(clusterKeyFile(config))
   if (key !== undefined && equalBytes(key.publicKey, clusterKey)) return issueCertificate(key, nodeId, nowMs)
   throw new ClusterKeyError(
