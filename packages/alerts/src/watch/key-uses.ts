@@ -21,8 +21,8 @@ interface Use {
 const BASELINE = `${KEY_PREFIX}baseline`
 const REMEDY =
   'If this was not planned, read `rollcall audit log`, and replace the key with `rollcall cluster rekey --stolen`.'
-/** The name of a new member arrives with its first status. */
-const NAME_WAIT_MS = 10_000
+/** Time for a new member to tell its name, and to find its turn. Otherwise it can send the alert at the same moment as a peer. */
+const ARRIVAL_MS = 10_000
 
 export class KeyUses {
   readonly #init: AlertsInit
@@ -32,7 +32,6 @@ export class KeyUses {
   #subjectsAtStart: ReadonlySet<string> | undefined
   /** Also has a member that was removed again before its alert. */
   readonly #unreported = new Map<string, Use>()
-  readonly #unnamed = new Set<string>()
 
   constructor(init: AlertsInit, ledger: Ledger) {
     this.#init = init
@@ -61,7 +60,7 @@ export class KeyUses {
   judge(subject: string): Verdict {
     if (this.#ledger.latest(subject) !== undefined) this.#unreported.delete(subject)
     const use = this.#unreported.get(subject)
-    const holdMs = this.#unnamed.has(subject) ? NAME_WAIT_MS : 0
+    const holdMs = use?.reason === 'member' ? ARRIVAL_MS : 0
     return use && { type: 'key.used', holdMs, evidence: [], describe: () => ({ ...use, remedy: REMEDY }) }
   }
 
@@ -73,11 +72,9 @@ export class KeyUses {
     if (control?.ok !== true) return
     const { decisions } = control.value
     const uses = new Map(usesIn(decisions))
-    this.#unnamed.clear()
     for (const { id, name } of members) {
       const [subject, shown] = [memberSubject(id, decisions), nodeName(id, { name })]
       uses.set(subject, { reason: 'member', name: shown, cause: `has a new member, ${shown} (${id})` })
-      if (name === undefined) this.#unnamed.add(subject)
     }
     for (const [subject, use] of uses)
       if (this.#ledger.latest(subject) === undefined) this.#unreported.set(subject, use)

@@ -29,9 +29,13 @@ export const provenCaller = async (context: HttpContext, request: FastifyRequest
   return principal === ANONYMOUS ? { ...ANONYMOUS, rejection: key } : principal
 }
 
-const FOREIGN_KEY = fail('unauthenticated', 'the cluster key that signed the request belongs to another cluster', {
-  foreign_key: true,
-})
+const FOREIGN_KEY = fail(
+  'unauthenticated',
+  'the cluster key that signed the request was replaced, or belongs to another cluster',
+  {
+    foreign_key: true,
+  },
+)
 
 /** Fails if the proof is invalid, whether or not the entry exists. */
 export const isOwner = async <Context extends HttpContext>(
