@@ -25,7 +25,7 @@ await machines.done(`backup ${inFolder('backup')} --online`, { token: admin })
 const [next, rival] = [await machines.rekey('', { key: old }), await machines.rekey('', { key: old })]
 
 test('C11: the nodes form a cluster without the key, and the set-up can be repeated with or without it', async () => {
-  assert.match(created, /^created the cluster key .*a: admitted\n.*b: admitted$/s)
+  assert.match(created, /^created a new cluster .*a: admitted\n.*b: admitted$/s)
   for (const { data } of [a, b]) await machines.refused('team create support', { key: data }, /no cluster key/)
   const certificate = () => JSON.parse(readFileSync(inFolder('a', 'membership.json'), 'utf8')).certificate
   const before = certificate()
@@ -68,6 +68,12 @@ test('a handover that was copied straight to a node is accepted beside its key, 
   const third = await machines.rekey('', { key: next })
   await b.stop()
   cpSync(b.data, inFolder('copy'), { recursive: true })
+  for (const twins of [
+    ['b', 'copy'],
+    ['new', 'new/'],
+  ])
+    await machines.refused(initOf(...twins), withKeyIn(next), /are the same node/)
+  await machines.refused(initOf('key'), withKeyIn(old), /would hold that key/)
   const handover = readFileSync(join(third, 'handover'))
   writeFileSync(inFolder('copy', 'handover'), handover)
   rmSync(join(third, 'handover'))

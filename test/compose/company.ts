@@ -29,13 +29,15 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
       })
     /** The folder has a copy of the old key. */
     const replaceKey = async (steps, withNewKey) => {
-      await machine.shell('rollcall token list --cluster --data .')
+      await machine.shell('env -u ROLLCALL_MESH_PORT rollcall token list --cluster --data .')
       await machine.shell(steps)
       await ready()
       await machine.shell(`docker compose ${withNewKey} token mint --cluster --scope search`)
       for (const node of NODES)
         await assert.rejects(
-          machine.shell(`rollcall token list --cluster --data . --registry ${compose.url(node)}`),
+          machine.shell(
+            `env -u ROLLCALL_MESH_PORT rollcall token list --cluster --data . --registry ${compose.url(node)}`,
+          ),
           /was replaced/,
         )
     }

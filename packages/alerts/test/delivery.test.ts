@@ -252,7 +252,7 @@ test('W3, W5: a thousand deaths are one message that lists all ids, and a node t
   assert.match(texts[1].text, /^&lt;!channel&gt; \*\d+\* &amp; &lt;http:\/\/a.invalid\|b&gt; is down/)
   assert.match(chat.text, /^&lt;!channel&gt; \*\d+\* .* and 995 more: 1000 × entity\S+down$/)
   assert.doesNotMatch(chat.text, /http:\/\/|[<>]/)
-  assert.equal(world.alerts(0).deliveries(1)[0]?.eventCount, 1_000)
+  assert.equal(world.alerts(0).deliveries(4)[3]?.eventCount, 1_000)
 })
 
 test('W4: the next node takes over from one that is connected but does nothing', async () => {

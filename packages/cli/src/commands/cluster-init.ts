@@ -29,8 +29,12 @@ export const clusterInit = (
         })),
       },
       quiet: nodes.map(({ nodeId }) => nodeId),
-      human: [...(key === 'created' ? [`created the cluster key ${keyFile}; keep a copy`] : []), ...nodes.map(lineOf)],
+      human: [
+        ...(key === 'created' ? [`created a new cluster with the key ${keyFile}; keep a copy`] : []),
+        ...nodes.map(lineOf),
+      ],
     })
+    if (key === 'missing') context.note(`there is no cluster key at ${keyFile}, and these nodes need none`)
     if (key === 'retired')
       context.warn(`the cluster key in ${keyFile} was replaced; delete the file, or put the new key there`)
   }

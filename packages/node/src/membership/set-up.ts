@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { mkdir, readFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { createStore, HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
 import { writeSecretFile } from '@rollcall/identity/node'
 import { equalBytes, type NodeId } from '@rollcall/protocol'
@@ -32,6 +32,7 @@ export interface SetUp {
 interface Folder {
   readonly dataDir: string
   readonly saved: Membership | undefined
+  readonly nodeId: NodeId | undefined
   readonly isMember: boolean
   /** The node has started before, so its store has a copy of its membership. */
   readonly hasRun: boolean
@@ -44,6 +45,7 @@ export const setUpNodes = async (init: SetUpInit, dataDirs: readonly string[]): 
   const file = clusterKeyFile(init.config)
   const handover = await readHandover(join(dirname(file.path), HANDOVER_FILE))
   const folders = await Promise.all(dataDirs.map(readFolder))
+  requireDistinct(folders, file.path)
   const found = await readConfiguredKey(file)
   const isNew = found === undefined && handover === undefined && dataDirs.every(isUnused)
   const retiredKeys = [
@@ -93,9 +95,26 @@ const isUnused = (dataDir: string): boolean =>
 const readFolder = async (dataDir: string): Promise<Folder> => {
   const file = await readMembershipFile(join(dataDir, MEMBERSHIP_FILE))
   const saved = file === undefined || 'problem' in file ? undefined : file
-  const hasKey = existsSync(join(dataDir, KEY_FILE))
-  const isMember = hasKey && saved !== undefined && (await isValid(saved, (await loadNodeKey(dataDir)).nodeId))
-  return { dataDir, saved, isMember, hasRun: hasKey && existsSync(join(dataDir, 'store')) }
+  const nodeId = existsSync(join(dataDir, KEY_FILE)) ? (await loadNodeKey(dataDir)).nodeId : undefined
+  const isMember = nodeId !== undefined && saved !== undefined && (await isValid(saved, nodeId))
+  return { dataDir, saved, nodeId, isMember, hasRun: nodeId !== undefined && existsSync(join(dataDir, 'store')) }
+}
+
+const requireDistinct = (folders: readonly Folder[], keyFile: string): void => {
+  const seen = new Map<string, string>()
+  for (const { dataDir, nodeId } of folders) {
+    const path = resolve(dataDir)
+    if (path === resolve(dirname(keyFile)))
+      throw new ClusterKeyError(
+        `${dataDir} is the folder of the cluster key, so its node would hold that key. Give the key a folder of its own.`,
+      )
+    const twin = seen.get(nodeId ?? path)
+    if (twin !== undefined)
+      throw new ClusterKeyError(
+        `${twin} and ${dataDir} are the same node. Name each directory once, and give a new node an empty one.`,
+      )
+    seen.set(nodeId ?? path, dataDir)
+  }
 }
 
 const requireOneCluster = async (

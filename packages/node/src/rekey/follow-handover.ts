@@ -84,7 +84,9 @@ const findHandovers = async (config: Config): Promise<readonly Found[]> => {
 
 export const readHandover = async (path: string): Promise<Found | undefined> => {
   const unusable = (problem: string): never => {
-    throw new ClusterKeyError(`cannot use the handover ${path}: ${problem}. Nothing was changed. Copy the file again.`)
+    throw new ClusterKeyError(
+      `cannot use the handover ${path}: ${problem}. Nothing was changed. Copy the file again, as the user that runs the node.`,
+    )
   }
   // An invited node need not be able to read the folder of the key.
   const file = await stat(path).catch(({ code, message }) =>
