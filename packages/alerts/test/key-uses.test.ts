@@ -87,6 +87,7 @@ test('W8: the ledger remembers a token for longer than other events', async () =
   assert.deepEqual(reported(), [])
   days = 100
   ledger.prune()
+  assert.ok(ledger.latest('key:token:aaaaaaaaaaaa'))
   await decide(world, tokenOf('b'))
   assert.deepEqual(reported(), ['key:token:bbbbbbbbbbbb'])
 })
