@@ -2,6 +2,7 @@ import { agents } from './calls/agents.ts'
 import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
 import { cost } from './calls/cost.ts'
+import { frameworks } from './calls/frameworks.ts'
 import { gateways } from './calls/gateways.ts'
 import { greeting } from './calls/greeting.ts'
 import { kills } from './calls/kills.ts'
@@ -34,6 +35,7 @@ export const calls = [
     what: '5,000 calls of a tool while servers, watchers and nodes are killed',
     run: kills(false),
   },
+  { name: 'frameworks', what: 'agents of six frameworks, called directly and through a node', run: frameworks },
   { name: 'rekey', what: 'calls, registrations and restrictions while three nodes get a new cluster key', run: rekey },
   { name: 'address-kills', what: 'the same at the own address of the service', run: kills(true) },
   {

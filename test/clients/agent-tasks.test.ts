@@ -49,7 +49,7 @@ test("an agent on A2A's SDK for Python finishes a task, over JSON-RPC and over H
 
 const ZYND_AGENT = `
 import os, threading
-from zyndai_agent import AgentConfig, ZyndAIAgent, resolve_registry_url
+from zyndai_agent import AgentConfig, AgentPayload, ZyndAIAgent, resolve_registry_url
 
 # The SDK writes its card into the current folder.
 os.chdir(os.environ["HOME"])
@@ -58,9 +58,12 @@ def translate(message, task):
     print("started", flush=True)
     return f"Bonjour ({task.ask('Formal or informal?').message.content})"
 
+class Greeting(AgentPayload):
+    dialect: str = ""
+
 agent = ZyndAIAgent(AgentConfig(
     name="interpreter", description="Interprets greetings.", registry_url=resolve_registry_url(),
-    server_host="127.0.0.1", server_port=int(os.environ["PORT"])))
+    server_host="127.0.0.1", server_port=int(os.environ["PORT"])), payload_model=Greeting)
 agent.on_message(translate)
 agent.start()
 threading.Event().wait()
@@ -81,15 +84,21 @@ test("R14: an agent on Zynd's SDK for Python finishes a task, and only its key m
     )
   const PORT = String(await freePort())
   const url = `http://127.0.0.1:${PORT}`
-  const owner = run('interpreter', url, ['--', found.python, '-c', ZYND_AGENT], {
+  const env = {
+    ...desk.environment,
     ...{ PORT, ZYND_REGISTRY_URL: a.url, PYTHONUTF8: '1' },
     ...{ ZYND_AGENT_KEYPAIR_PATH: desk.path('agent'), ZYND_DEVELOPER_KEYPAIR_PATH: desk.path('developer') },
-  })
-  await converse('payments/interpreter:interpreter')
+  }
+  const agent = new Running(spawn(found.python, ['-c', ZYND_AGENT], { env }))
+  t.after(() => agent.kill('SIGKILL'))
   await eventually(
     'its own heartbeat',
     async () => (await (await fetch(`${b.url}/v1/entities/${keys.agent.agentId}`)).json()).status === 'active',
   )
+  // The agent has registered first, so its own entry has the bare name.
+  run('interpreter', url, [], env)
+  await converse('payments/interpreter:interpreter')
+  assert.match(JSON.stringify(await model.use('describe_tool', { id: 'payments/interpreter:interpreter' })), /dialect/)
   const search = async () => (await model.use('search_agents', { query: 'interpreter greetings' })).structuredContent
   const { agents, total } = await search()
   assert.deepEqual([agents.map(({ service }) => service), total], [['payments/interpreter'], 1])
@@ -105,8 +114,8 @@ test("R14: an agent on Zynd's SDK for Python finishes a task, and only its key m
     'payments/interpreter',
     'support/borrowed',
   ])
-  owner.kill('SIGTERM')
-  assert.equal((await owner.ended).stdout.match(/^started$/gm).length, 3, 'an answer starts nothing')
+  agent.kill('SIGKILL')
+  assert.equal((await agent.ended).stdout.match(/^started$/gm).length, 3, 'an answer starts nothing')
 })
 
 test('the command prints progress and the answer, and says how to answer a question', async () => {

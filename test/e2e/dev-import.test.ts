@@ -7,6 +7,8 @@ import { parse as parseToml } from 'smol-toml'
 import { accountAt, startGuarded } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { BY_HAND, editor, httpByHand, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { LARGE } from '../providers/large.ts'
+import { KNOWN, Provider } from '../providers/provider.ts'
 import { freePort, freePortRange } from './support/free-port.ts'
 import { until } from './support/wait.ts'
 
@@ -213,4 +215,35 @@ test('the cluster converges when it starts with fewer nodes than before', () =>
       await running(desk, ['--agents', '0', '--nodes', nodes, ...ports], (dev) =>
         dev.printed(/all nodes have converged/, 60_000),
       )
+  }))
+
+test('the client of an entry, a server that refuses only calls, and the options of a bridge all count', (t) =>
+  atBuiltDesk(async (desk) => {
+    const [mail, wiki, remote] = [
+      await Provider.start(LARGE.Google),
+      await Provider.start({ listsOpenly: true }),
+      await httpByHand(),
+    ]
+    t.after(() => [mail, wiki, remote].map(({ close }) => close()))
+    const mcpServers = {
+      mail: { type: 'http', url: mail.url, oauth: { clientId: KNOWN.client_id, clientSecret: KNOWN.client_secret } },
+      wiki: { type: 'http', url: wiki.url },
+      // The bridge is not installed, so a call could pass only around it.
+      bank: { command: desk.path('mcp-remote'), args: [remote.url, '--ignore-tool', 'abo*'] },
+    }
+    write(desk, '.mcp.copy.json', { mcpServers })
+    await trying(desk, '.mcp.copy.json', async ({ dev, url, token, model }) => {
+      mail.clients.get('known').redirect_uris = [`${url}/connections/callback`]
+      for (const [name, server] of Object.entries({ mail, wiki }))
+        await t.test(name, async () => {
+          assert.match(await model.text(`${name}:whoami`), /^login_required: .*connections/)
+          const { state, message } = await accountAt(url, token).logIn(`dev/${name}`, server, 'olga')
+          assert.deepEqual([state ?? message, await model.text(`${name}:whoami`)], ['connected', 'olga'])
+        })
+      await t.test('bank', async () => {
+        assert.doesNotMatch(await model.text('bank:about'), /^\d+$/)
+        assert.match(dev.stdout, /bank does not work: .*mcp-remote/)
+      })
+      assert.ok(!(dev.stdout + dev.stderr).includes(KNOWN.client_secret))
+    })
   }))

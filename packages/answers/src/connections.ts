@@ -21,6 +21,12 @@ export const ConnectionSchema = Type.Object({
   hint: Type.Optional(Type.String({ description: 'What its team says about the login.' })),
   connected_at: Type.Optional(Type.String({ format: 'date-time' })),
   connected_by: Type.Optional(Type.String({ description: 'Of a shared login.' })),
+  spare: Type.Optional(
+    Type.Object(
+      { instance: Type.String(), watcher: Type.String(), host: Type.Optional(Type.String()) },
+      { description: 'Another instance, at which the caller can also connect.' },
+    ),
+  ),
   unreachable: Type.Array(Type.String(), { description: 'Watchers that do not answer, and may hold a credential.' }),
   url: Type.String({ description: 'The page at which a person connects.' }),
 })
@@ -41,3 +47,15 @@ export const ConnectingSchema = Type.Composite([
   }),
 ])
 export type ConnectingJson = Static<typeof ConnectingSchema>
+
+export const DiagnosisSchema = Type.Object({
+  steps: Type.Array(
+    Type.Object({
+      step: oneOf(['address', 'provider', 'client', 'redirect'], 'The last three are those of a login by OAuth.'),
+      watcher: Type.String(),
+      ok: Type.Boolean(),
+      text: Type.String(),
+    }),
+  ),
+})
+export type DiagnosisJson = Static<typeof DiagnosisSchema>

@@ -5,10 +5,11 @@ import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/proto
 import { adminRuleRoutes } from './api/admin-rules.ts'
 import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
-import { connectionRoutes } from './api/connections.ts'
+import { clientDocumentRoute, connectionRoutes } from './api/connections.ts'
 import { logRoutes } from './api/log.ts'
 import { ownerRoutes } from './api/owners.ts'
 import { ruleRoutes } from './api/rules.ts'
+import { standInRoute } from './api/stand-in.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Callability } from './callability.ts'
 import { Calls } from './calls.ts'
@@ -21,7 +22,7 @@ import { Gaps } from './log/gaps.ts'
 import { MergedLog } from './log/merge.ts'
 import { CallRecorder } from './log/recorder.ts'
 import { Connections } from './logins/connections.ts'
-import { loginLinkOf } from './logins/links.ts'
+import { loginLinkOf, redirectUriOf } from './logins/links.ts'
 import { mcpRoute } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
 import { OfferedServices } from './offered-services.ts'
@@ -50,7 +51,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const offers = new OfferedServices(host.registry)
   const callability = new Callability(host.registry, relay, offers, (service) => loginLinkOf(host, service))
   const sameAgents = new SameAgents(offers, host.verifier)
-  const approvals = new Approvals(host.registry, offers)
+  const approvals = new Approvals(host.registry, offers, dispatcher)
   const tools: Tools = {
     standIns: () => sameAgents.standIns(),
     find: (query, viewer) => findTools(callability, query, viewer, host.ports.encoder),
@@ -66,11 +67,13 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...relayRoutes(relay, address),
       ...toolRoutes(tools),
       callRoute(tools),
-      ...ownerRoutes(dispatcher),
+      ...ownerRoutes(dispatcher, redirectUriOf(host)),
       ...adminRuleRoutes,
       ...ruleRoutes(approvals),
       ...approvalRoutes(approvals),
       ...connectionRoutes(new Connections(host, dispatcher, offers)),
+      clientDocumentRoute(redirectUriOf(host)),
+      standInRoute(sameAgents),
       ...logRoutes(new MergedLog(host, log), offers),
       ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],

@@ -13,12 +13,13 @@ import {
 } from '@rollcall/protocol'
 import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
+import { asksForLogin } from './logins/links.ts'
 import { linkAtPeers, tellHolder } from './peers.ts'
 import { callerDenial, concealed, type Viewer } from './refusals.ts'
 import { linkKey } from './resource-links.ts'
-import { inOrderFor } from './route-call.ts'
+import { inOrderFor, instancesOf } from './route-call.ts'
 import type { OnFrame } from './sending/frames.ts'
-import { type NamedTool, parseToolId, providersOf } from './tool-id.ts'
+import { type NamedTool, parseToolId, providersOf, toolsOf } from './tool-id.ts'
 import type { Caller, ToolCall, ToolResult } from './tools.ts'
 
 const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
@@ -109,7 +110,10 @@ export class ToolCalls {
         `${lack} If the tool is new, the process of the server is older than that change, and ${restart}`,
       )
     }
-    if (isUnlisted && (code === 'tool_not_found' || code === 'agent_offline')) return providers
+    // Before the first login of its team, nobody knows which tools a service has.
+    const isUnread = (): boolean =>
+      instancesOf(this.#host.registry, named.service).some((one) => asksForLogin(one) && toolsOf(one).size === 0)
+    if (isUnlisted && (code === 'tool_not_found' || (code === 'agent_offline' && !isUnread()))) return providers
     if (code !== 'validation_failed' && code !== 'agent_error') return failure
     const shown = providers.ok ? inOrderFor(this.#host.registry, viewer.caller, named, providers.value) : providers
     return fail(code, message, { input_schema: (shown.ok && shown.value[0]?.tool.inputSchema) || {}, ...details })

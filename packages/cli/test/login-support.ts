@@ -18,7 +18,7 @@ const TEAM = `zns:dev:${'a'.repeat(32)}`
 type Variables = Record<string, string>
 
 /** Starts the API of a private node in this process. */
-const startNode = async ({ url: issuer }: MockIssuer, settings: object) => {
+export const startNode = async (issuer: string, settings: object) => {
   const grant = { issuer: '', teams: [], teamsClaim: '' }
   const registry = new ScriptedRegistry()
   registry.names.handleOf = (id) => (id === TEAM ? 'payments' : undefined)
@@ -33,7 +33,7 @@ const startNode = async ({ url: issuer }: MockIssuer, settings: object) => {
       'access.read': 'token',
       'access.dashboard_client_id': 'rollcall',
       'access.issuers': [
-        { issuer, audiences: [AUDIENCE, 'rollcall'], keysUrl: '', keysFile: '', caFile: '', tokenFile: '' },
+        { issuer, audiences: [AUDIENCE, 'rollcall', 'known'], keysUrl: '', keysFile: '', caFile: '', tokenFile: '' },
       ],
       'access.grants': [
         { ...grant, claims: { groups: 'staff' }, scopes: ['search', 'call', 'register'], teams: [TEAM] },
@@ -57,15 +57,18 @@ export const age = (desk: Desk, times: object = { renewAtMs: 0, expiresAtMs: 0 }
 export const startServers = async () => {
   const issuer = await MockIssuer.start()
   const nodes: Awaited<ReturnType<typeof startNode>>[] = []
-  const addNode = async (settings: object) => nodes[nodes.push(await startNode(issuer, settings)) - 1]
+  const addNode = async (settings: object) => nodes[nodes.push(await startNode(issuer.url, settings)) - 1]
   after(() => Promise.all([issuer.close(), ...nodes.map(({ stop }) => stop())]))
   const [node, open] = [await addNode({}), await addNode({ 'access.read': 'everyone' })]
-  return { issuer, node, open, addNode, begin: (t: TestContext, { url } = node) => begin(t, issuer, url) }
+  const afterReset = (t: TestContext, { url } = node) => {
+    issuer.reset()
+    return begin(t, url)
+  }
+  return { issuer, node, open, addNode, begin: afterReset }
 }
 
-/** Resets the issuer, and returns a new desk whose commands use this registry. */
-const begin = (t: TestContext, issuer: MockIssuer, registry: string) => {
-  issuer.reset()
+/** Returns a new desk whose commands use this registry. */
+export const begin = (t: TestContext, registry: string) => {
   const desk = new Desk(mkdtempSync(join(tmpdir(), 'rollcall-login-')), [])
   t.after(() => desk.clear())
   desk.environment.ROLLCALL_REGISTRY_URL = registry
@@ -80,7 +83,7 @@ const begin = (t: TestContext, issuer: MockIssuer, registry: string) => {
     const stream = (name: keyof typeof output) => ({
       write: (text: string): void => {
         output[name] += text
-        if (text.startsWith(`  ${issuer.url}/authorize`)) visits.push(visit(text.trim()))
+        if (/^ {2}http:\/\/127\.0\.0\.1:.*response_type=code/.test(text)) visits.push(visit(text.trim()))
       },
     })
     const environment = { ...desk.environment, ...variables }

@@ -18,6 +18,8 @@ class IssuerState {
   readonly requests: Fields[] = []
   readonly refreshTokens = new Set<string>()
   groups = ['staff']
+  /** Replace those of its tokens. */
+  claims: object = {}
   tokenSeconds = 600
   deviceSeconds = 600
   isOpaque = false
@@ -104,6 +106,7 @@ export class MockIssuer extends IssuerState {
       exp: iat + this.tokenSeconds,
       groups: this.groups,
       jti: randomUUID(),
+      ...this.claims,
     }
     const signed = (more: object): string => {
       const input = `${encoded({ alg: 'EdDSA' })}.${encoded({ ...claims, ...more })}`

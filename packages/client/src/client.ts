@@ -12,6 +12,7 @@ import type {
   ConnectingJson,
   ConnectionJson,
   ConnectionListJson,
+  DiagnosisJson,
   RestartJson,
   RuleOutcomeJson,
   RulesAppliedJson,
@@ -432,13 +433,21 @@ export class RollcallClient {
     readonly service: string
     readonly instance?: string
     readonly key?: string
+    readonly also?: boolean
   }): Promise<ConnectingJson> {
     return this.#change('POST', '/v1/connections', asked)
   }
 
   /** Takes the parameters with which the provider has sent the browser back. */
-  finishConnection(answer: Partial<ProviderAnswer>): Promise<ConnectionJson> {
+  finishConnection(
+    answer: Partial<ProviderAnswer> & { readonly error_description?: string; readonly also?: boolean },
+  ): Promise<ConnectionJson> {
     return this.#change('POST', '/v1/connections/callback', answer)
+  }
+
+  /** Lets the watchers of a service try its address and its login. It needs a token of its team or of an admin. */
+  diagnoseService(service: string): Promise<DiagnosisJson> {
+    return this.#change('POST', '/v1/calls/diagnosis', { service })
   }
 
   async endConnection(service: string): Promise<ConnectionJson> {

@@ -19,4 +19,4 @@ export const claimsLeftOut = (name: string): string =>
 export const isOfGoogle = (token: string): boolean => token.startsWith('ya29.')
 
 export const GOOGLE_OPAQUE =
-  'it is an access token of Google, which is not a JSON Web Token; log in through a broker such as Dex'
+  'it is an access token of Google, which is not a JSON Web Token; send its ID token, or log in through a broker such as Dex'

@@ -4,6 +4,7 @@ import type { RuleBook } from '@rollcall/core'
 import { field, inBody, SUBJECT_CHARS_MAX } from '@rollcall/http'
 import { changeRules, changerDenial, type Route, route } from '@rollcall/module'
 import { type Failure, fail, logoutKeyOf, ok, quoteText } from '@rollcall/protocol'
+import { isOfEntra } from './providers.ts'
 import type { Verified } from './verify.ts'
 
 const NOT_CURRENT = fail('node_not_ready', 'this node has not yet learned which logins an admin has ended')
@@ -12,10 +13,14 @@ const ENDED = fail('unauthenticated', 'an admin has ended this login; sign out a
 /** A renewed token has a new `iat`, and keeps the `auth_time` of its login. */
 export const refusalOf = (rules: RuleBook, subject: string, { claims }: Verified): Failure | undefined => {
   if (!rules.isCurrent) return NOT_CURRENT
-  const rule = rules.size === 0 ? undefined : rules.get(logoutKeyOf(subject))
-  if (rule === undefined) return undefined
+  if (rules.size === 0) return undefined
+  // Entra gives a person another `sub` for each application, and shows admins only the `oid`.
+  const subjects =
+    isOfEntra(claims) && typeof claims.oid === 'string' ? [subject, `${claims.iss}#${claims.oid}`] : [subject]
   const beganAt = [claims.auth_time, claims.iat].find((time) => typeof time === 'number') ?? 0
-  return 1_000 * beganAt <= rule.timeMs ? ENDED : undefined
+  return subjects.some((one) => 1_000 * beganAt <= (rules.get(logoutKeyOf(one))?.timeMs ?? Number.NEGATIVE_INFINITY))
+    ? ENDED
+    : undefined
 }
 
 export const refusalRoute = (issuersNow: () => readonly string[]): Route =>

@@ -9,7 +9,9 @@ import { type Failure, fail } from './result.ts'
 
 export const ENVELOPE_PATH = '/envelope'
 /** For what the team of an instance asks its watcher (R16). */
-export const OWNER_PATHS = { restart: '/restart', exposures: '/exposures' } as const
+export const OWNER_PATHS = { restart: '/restart', exposures: '/exposures', diagnosis: '/diagnosis' } as const
+/** For the definitions that approval has refused in the session of a caller (Q5a). */
+export const REFUSED_PATH = '/refused'
 
 type Headers = Readonly<Record<string, string>>
 

@@ -3,6 +3,28 @@ import { type JsonObject, textsIn } from './canonical-json.ts'
 
 export const LOGIN_PATH = '/login'
 
+export const CALLBACK_PATH = '/connections/callback'
+export const CLIENT_DOCUMENT_PATH = '/v1/connections/client'
+
+/** How watchers describe themselves to a provider. */
+export const loginClientOf = (
+  redirectUri: string,
+): { readonly client_name: string } & Record<'redirect_uris' | 'grant_types' | 'response_types', string[]> => ({
+  client_name: 'rollcall',
+  redirect_uris: [redirectUri],
+  grant_types: ['authorization_code', 'refresh_token'],
+  response_types: ['code'],
+})
+
+/** Returns the URL at which nodes publish that description. Since revision 2026-07-28 of MCP, it can be the id of the client. */
+export const clientDocumentOf = (redirectUri: string): string =>
+  redirectUri.slice(0, -CALLBACK_PATH.length) + CLIENT_DOCUMENT_PATH
+
+/** The steps that a watcher tries for `rollcall doctor`, in their order. */
+export const STEP_NAMES = ['address', 'provider', 'client', 'redirect'] as const
+export type StepName = (typeof STEP_NAMES)[number]
+export type DiagnosisStep = { readonly step: StepName; readonly ok: boolean; readonly text: string }
+
 /** `each` and `shared` are logins by OAuth, and `key` is an API key of each caller. */
 export const LOGIN_KINDS = ['each', 'shared', 'key'] as const
 export type LoginKind = (typeof LOGIN_KINDS)[number]

@@ -6,7 +6,7 @@ import type { CalledServer } from './sessions/called-server.ts'
 
 export const NOT_APPROVED: Failure = fail(
   'tool_changed',
-  'the definition of this tool differs from the one that an admin has approved, so it was not called',
+  'the definition of this tool differs from the one that an admin has approved, so it was not called; an admin sees it with `rollcall service approve`',
 )
 
 export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')

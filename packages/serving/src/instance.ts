@@ -13,6 +13,7 @@ import {
   type JsonObject,
   type LoginRequest,
   offerDenial,
+  ok,
   Permit,
   type Result,
   traceIn,
@@ -22,13 +23,16 @@ import { below, type FetcherOptions } from '@rollcall/upstream'
 import { CalledAgent } from './agents/called-agent.ts'
 import { AgentTasks } from './agents/tasks.ts'
 import { ConcurrencyLimit } from './concurrency-limit.ts'
+import { diagnose } from './diagnosis.ts'
 import type { Admitted, Incoming } from './exchange.ts'
 import { NO_SESSION } from './failures.ts'
 import { Accounts } from './logins/accounts.ts'
 import type { ServerLogins } from './logins/server-logins.ts'
 import type { LoginStore } from './logins/store.ts'
 import type { Offer } from './own-address/offered.ts'
+import { cleanText } from './own-address/offered.ts'
 import { permitOfAgent } from './own-address/permitted.ts'
+import { OwnDefinitions } from './own-definitions.ts'
 import { published } from './owners-secrets.ts'
 import { Pipeline, pinnedId } from './pipeline.ts'
 import { CalledServer } from './sessions/called-server.ts'
@@ -82,6 +86,7 @@ const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, 
 
 export class ServedInstance {
   readonly sessions: SessionPool
+  readonly refused: OwnDefinitions = new OwnDefinitions()
   readonly #runId = randomUUID()
   readonly #host: ServingHost
   readonly #entry: ServedEntry
@@ -177,6 +182,16 @@ export class ServedInstance {
     return result.ok ? result : published(result, offer)
   }
 
+  async diagnose(caller: string, redirectUri: string): Promise<Result<JsonObject>> {
+    const [offer, { logins }, { connecting }] = [this.#offered(), this.#entry, this.#accounts]
+    if ('code' in offer) return offer
+    const server = this.#server(this.#entry.description().agent !== undefined)
+    const clean = (text: string): string => cleanText(text, offer)
+    return this.#loginSteps.run(caller, async () =>
+      ok({ steps: await diagnose({ server, logins, connecting, redirectUri, clean }) }),
+    )
+  }
+
   #admit({ envelope, signal, write }: Incoming): Admitted | Failure {
     const { message, teams, permit: given } = envelope
     const first = this.#offered()
@@ -197,6 +212,7 @@ export class ServedInstance {
     const offer = (): Offer => ({
       ...first,
       permit,
+      refused: first.callable.login && !isAgent ? this.refused : undefined,
       // An error of the server may quote the caller's credential, as it may the owner's.
       secrets: access ? [...(first.secrets ?? []), ...access.secrets] : first.secrets,
       callable: this.#entry.target().callable ?? first.callable,

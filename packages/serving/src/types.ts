@@ -1,6 +1,6 @@
 /** The published declarations of the watcher refer to these, so they need no types of Node.js. */
 import type { EntityFields } from '@rollcall/client'
-import type { Callable } from '@rollcall/protocol'
+import type { Callable, JsonObject } from '@rollcall/protocol'
 import type { Environment, HeaderMap, Pod } from '@rollcall/upstream/types'
 
 /** The part of a watcher's `Target` that concerns calls. Its fields are explained there. */
@@ -31,6 +31,12 @@ export interface ServedTarget {
 export interface OAuthOptions {
   readonly client: { readonly client_id: string; readonly client_secret?: string } | undefined
   readonly scope: string | undefined
+  /** The name that the provider must have in its metadata, if that is not its address. */
+  readonly issuer?: string | undefined
+  /** For the page of the login. An empty one is left out. */
+  readonly parameters?: Readonly<Record<string, string>> | undefined
+  /** Until somebody has logged in, requests go without a login. */
+  readonly isOptional?: boolean | undefined
 }
 
 /** The headers and variables that have values such as `${caller.id}`, as they were written. */
@@ -48,6 +54,8 @@ export interface AgentInterface {
 }
 
 export interface Agent {
+  /** What its card says about structured input. */
+  readonly dataSchema?: JsonObject | undefined
   /** Undefined if it takes only a binding that we do not speak, such as gRPC. */
   readonly via: AgentInterface | undefined
   readonly streams: boolean
@@ -61,7 +69,7 @@ export interface ServerDescription {
   readonly path: string | undefined
   readonly agent: Agent | undefined
   readonly isMcp: boolean
-  readonly value: { readonly fields: EntityFields }
+  readonly value: { readonly fields: EntityFields; readonly agent?: Agent | undefined }
 }
 
 /** A call that has ended. It has neither arguments nor the result. */

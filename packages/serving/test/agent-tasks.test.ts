@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { taskIn } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { AgentTasks } from '../src/agents/tasks.ts'
+import { updateIn } from '../src/agents/updates.ts'
 
 const INSTANCE = `zns:${'a'.repeat(32)}`
 const [COMPLETED, INPUT_REQUIRED] = [3, 6]
@@ -10,11 +11,11 @@ const [COMPLETED, INPUT_REQUIRED] = [3, 6]
 /** Tasks at an agent whose answer to a message is a task in the state that the message names. */
 const newTasks = () => {
   const [clock, sent] = [new ManualClock(), []]
-  const taskOf = (state) => ({ id: `${state}`, contextId: '', status: { state }, artifacts: [], history: [] })
+  const taskOf = (state) => updateIn({ id: `${state}`, status: { state } })
   const client = {
     async *send({ parts: [{ text }] }) {
       sent.push(text)
-      yield { $case: 'task', value: taskOf(Number(text)) }
+      yield taskOf(Number(text))
     },
     get: async (id) => taskOf(Number(id)),
   }

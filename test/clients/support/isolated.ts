@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net'
 import { pipeline } from 'node:stream'
 import { killWithThisProcess } from '../../e2e/support/node-process.ts'
 
-const UNSHARE = ['--user', '--map-root-user', '--net', '--pid', '--fork', '--kill-child']
+export const UNSHARE = ['--user', '--map-root-user', '--net', '--pid', '--fork', '--kill-child']
 
 export const canIsolate = (): boolean =>
   spawnSync('unshare', [...UNSHARE, 'ip', 'link', 'set', 'lo', 'up']).status === 0

@@ -46,15 +46,16 @@ export const approvalRoutes = (approvals: Approvals): readonly Route[] => [
       const found = changerDenial(registry, call.request.principal) ?? registry.catalog.find(call.body.service)
       if (!found.ok) return refuseChange(call, found)
       const service = found.value
+      const refused = await approvals.refusedIn(call.request.principal, service)
       let approved: readonly Waiting[] = []
       const outcome = await changeRules(call, () => {
-        approved = approvals.waitingIn(service).filter(({ fingerprint }) => seen.has(fingerprint))
-        return ok({ drafts: approvals.approve(service, approved), deeds: deedsOfApproval(service, approved) })
+        approved = approvals.waitingIn(service, refused).filter(({ fingerprint }) => seen.has(fingerprint))
+        return ok({ drafts: approvals.approve(service, approved, refused), deeds: deedsOfApproval(service, approved) })
       })
       return mapResult(outcome, (done) => ({
         ...done,
         approved: approved.length,
-        waiting: approvals.waitingIn(service).length,
+        waiting: approvals.waitingIn(service, refused).length,
       }))
     },
   }),

@@ -14,7 +14,15 @@ import {
   scopeDenial,
 } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
-import { type Failure, fail, LOGIN_LIMITS, ok } from '@rollcall/protocol'
+import {
+  CLIENT_DOCUMENT_PATH,
+  clientDocumentOf,
+  type Failure,
+  fail,
+  LOGIN_LIMITS,
+  loginClientOf,
+  ok,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Connections } from '../logins/connections.ts'
 import { endsOf } from '../logins/ended.ts'
@@ -25,6 +33,10 @@ import { texts } from './rules.ts'
 const RULES = { access: 'everyone', admitsCallers: true, served: 'forwarded', needsReady: true } as const
 const OF_CALLER = 'Requires a token or a login with the scope call.'
 const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a service.' })
+
+const ALSO = field.flag({
+  description: "Keeps the caller's connections at the other instances. Calls then use any of them.",
+})
 
 /** Its failure quotes nothing. */
 const secret = (description: string): Field<string> => ({
@@ -81,6 +93,7 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
         description: 'As the list has shown it, so that no other one gets the credential.',
       }),
       key: secret('For a service that asks for a key. Without one, a login by OAuth begins.'),
+      also: ALSO,
     }),
     docs: {
       summary: "Give the caller's key to the watcher of a service, or begin a login",
@@ -101,6 +114,8 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
       code: secret('It counts once.'),
       iss: secret('Required if the provider announces it.'),
       error: secret('In place of a code.'),
+      error_description: secret('Beside an error.'),
+      also: ALSO,
     }),
     docs: {
       summary: 'Complete a login with the answer of the provider',
@@ -108,8 +123,13 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
       tag: 'search',
       responses: { 200: ConnectionSchema },
     },
-    handler: async ({ request, body }) =>
-      denialOf(request.principal) ?? connections.finish(request.principal, body, requestContext(request)),
+    handler: async ({ request, body: { error_description: reason, also, ...answer } }) => {
+      const error = answer.error && reason ? `${answer.error}: ${reason}` : answer.error
+      return (
+        denialOf(request.principal) ??
+        connections.finish(request.principal, { ...answer, error }, also, requestContext(request))
+      )
+    },
   }),
   route({
     ...RULES,
@@ -153,3 +173,22 @@ export const connectionRoutes = (connections: Connections): readonly Route[] => 
     },
   }),
 ]
+
+/** A provider fetches it without a token. It says nothing but the address of the dashboard. */
+export const clientDocumentRoute = (redirectUri: string): Route =>
+  route({
+    id: 'getClientDocument',
+    endpoint: `GET ${CLIENT_DOCUMENT_PATH}`,
+    access: 'public',
+    cost: 'read',
+    served: 'local',
+    docs: 'unlisted',
+    handler: () =>
+      redirectUri.startsWith('https:')
+        ? ok({
+            client_id: clientDocumentOf(redirectUri),
+            ...loginClientOf(redirectUri),
+            token_endpoint_auth_method: 'none',
+          })
+        : fail('not_found', 'the document of a client needs an https URL in http.dashboard_url'),
+  })

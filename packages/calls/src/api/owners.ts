@@ -1,9 +1,19 @@
 /** What the team of a callable service asks its watchers (R16). */
-import { type RestartJson, RestartSchema } from '@rollcall/answers'
+import { type DiagnosisJson, DiagnosisSchema, type RestartJson, RestartSchema } from '@rollcall/answers'
 import { ANONYMOUS, allows, type EntityView, healthIn, isRouted, titleOf, writesFor } from '@rollcall/core'
 import { field, inBody, inQuery, loggedCaller, scopeDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
-import { cutText, fail, type JsonObject, OWNER_PATHS, ok, type Result, textsIn } from '@rollcall/protocol'
+import {
+  cutText,
+  fail,
+  isJsonObject,
+  type JsonObject,
+  OWNER_PATHS,
+  ok,
+  type Result,
+  STEP_NAMES,
+  textsIn,
+} from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { watcherNameOf } from '../logins/links.ts'
 import { isOffered } from '../refusals.ts'
@@ -14,7 +24,7 @@ const RULES = { access: 'everyone', served: 'forwarded', needsReady: true } as c
 const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a callable service.' })
 const OF_OWNER = 'Requires a token or login of its team, or of an admin.'
 /** A watcher answers a restart after at most 10 s, and an edge node waits for 15 s. */
-const LIMIT_MS = { restart: 13_000, exposures: 3_000 }
+const LIMIT_MS = { restart: 13_000, exposures: 3_000, diagnosis: 13_000 }
 const TEXT_CHARS_MAX = 1_000
 const EXPOSURES_MAX = 100
 const TOO_OLD = fail('feature_unavailable', 'its watcher is older than release 0.5; restart that watcher instead')
@@ -36,6 +46,7 @@ const askWatchers = async (
   { context: { registry }, request: { principal } }: Pick<Call, 'context' | 'request'>,
   name: string,
   what: keyof typeof OWNER_PATHS,
+  fields: JsonObject = {},
 ): Promise<Result<{ readonly service: string; readonly told: readonly Told[] }>> => {
   if (principal.id === ANONYMOUS.id) return scopeDenial(principal, 'register', 'only the team of a service may do this')
   const found = registry.catalog.find(name.trim())
@@ -60,7 +71,7 @@ const askWatchers = async (
   const ask = async (entity: EntityView): Promise<Told> => ({
     entity,
     answer: entity.record.profile.callable?.envelope
-      ? await dispatcher.askWatcher(entity, OWNER_PATHS[what], { caller: principal.subject }, LIMIT_MS[what])
+      ? await dispatcher.askWatcher(entity, OWNER_PATHS[what], { ...fields, caller: principal.subject }, LIMIT_MS[what])
       : TOO_OLD,
   })
   return ok({ service, told: await Promise.all(present.map(ask)) })
@@ -78,7 +89,37 @@ const restartJson = ({ entity, answer }: Told): RestartJson['instances'][number]
   }
 }
 
-export const ownerRoutes = (dispatcher: Dispatcher): readonly Route[] => [
+const stepsJson = ({ entity, answer }: Told): DiagnosisJson['steps'] => {
+  const text = answer === TOO_OLD ? 'not tried, because its watcher is older than release 0.5' : 'it does not answer'
+  const told = answer.ok
+    ? [answer.value.steps].flat().filter(isJsonObject)
+    : [{ step: 'address', ok: answer === TOO_OLD, text }]
+  return STEP_NAMES.flatMap((step) => {
+    const one = told.find((other) => other.step === step)
+    return one
+      ? { step, watcher: watcherNameOf(entity), ok: one.ok === true, text: cutText(String(one.text), TEXT_CHARS_MAX) }
+      : []
+  })
+}
+
+export const ownerRoutes = (dispatcher: Dispatcher, redirectUri: string): readonly Route[] => [
+  route({
+    ...RULES,
+    id: 'diagnoseService',
+    endpoint: 'POST /v1/calls/diagnosis',
+    cost: 'write',
+    body: inBody({ service: SERVICE }),
+    docs: {
+      summary: 'Let the watchers of a service try its address and its login, without running a tool',
+      description: `The steps of a watcher end with the first that fails. ${OF_OWNER}`,
+      tag: 'search',
+      responses: { 200: DiagnosisSchema },
+    },
+    handler: async (call) => {
+      const asked = await askWatchers(dispatcher, call, call.body.service, 'diagnosis', { redirectUri })
+      return asked.ok ? ok({ steps: asked.value.told.flatMap(stepsJson) }) : asked
+    },
+  }),
   route({
     ...RULES,
     id: 'restartService',

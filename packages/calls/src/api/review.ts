@@ -28,17 +28,22 @@ export const reviewRoute = (approvals: Approvals): Route =>
       tag: 'search',
       responses: { 200: ApprovalsSchema },
     },
-    handler: async ({ context: { registry }, query }) => {
+    handler: async ({ context: { registry }, request: { principal }, query }) => {
       const required = needsApproval(registry)
       const json = ({ service, waiting }: WaitingService) => ({
         service: prefixOf(registry, service),
         service_id: service.id,
         waiting: waiting.length,
       })
-      if (query.service === '') return mapResult(approvals.waiting(), (all) => ({ required, services: all.map(json) }))
+      if (query.service === '')
+        return mapResult(approvals.waiting(await approvals.refusedIn(principal)), (all) => ({
+          required,
+          services: all.map(json),
+        }))
       const found = registry.catalog.find(query.service)
       if (!found.ok) return found
-      const one = { service: found.value, waiting: required ? approvals.waitingIn(found.value) : [] }
+      const refused = await approvals.refusedIn(principal, found.value)
+      const one = { service: found.value, waiting: required ? approvals.waitingIn(found.value, refused) : [] }
       const services =
         one.waiting.length === 0 ? [] : [{ ...json(one), definitions: await differencesIn(registry, one) }]
       return ok({ required, services })
@@ -54,7 +59,7 @@ const differencesIn = async (registry: Registry, { service, waiting }: WaitingSe
     if (kind === 'tool') {
       const isApproved = (tool: Tool): boolean => tool.name === name && approved.has(meaningOfTool(tool))
       const before = earlier.flatMap(({ tools }) => tools.filter(isApproved))
-      return [{ tools: before.slice(0, 1) }, { tools: [toolsOf(entity).get(name) ?? { name }] }]
+      return [{ tools: before.slice(0, 1) }, { tools: [one.own ?? toolsOf(entity).get(name) ?? { name }] }]
     }
     const before = earlier.map((texts) => texts[kind]).find((text) => text && approved.has(fingerprintOfText(text)))
     return [

@@ -46,6 +46,7 @@ interface Wanted {
   readonly instance: string
   /** Empty begins a login by OAuth. */
   readonly key: string
+  readonly also: boolean
 }
 
 /** A watcher that hangs must not hold up the list. The other steps wait for a provider. */
@@ -97,11 +98,11 @@ export class Connections {
 
   async connect(
     viewer: Viewer,
-    { service: name, instance, key }: Wanted,
+    { service: name, instance, key, also }: Wanted,
     context: RequestContext,
   ): Promise<Result<ConnectingJson>> {
     const { caller } = viewer
-    if (key.startsWith(CLUSTER_TOKEN_PREFIX)) return OWN_TOKEN
+    if (key.split(/[\s"'`“‘:=]/).some((word) => word.startsWith(CLUSTER_TOKEN_PREFIX))) return OWN_TOKEN
     const found = await this.#find(viewer, name)
     if (!found.ok) return found
     const { service, seen } = found.value
@@ -113,7 +114,7 @@ export class Connections {
     const told = await this.#change(caller, service, chosen.entity, step)
     if (!told.ok) return told
     const { authorization_url: url } = told.value
-    if (key !== '') return this.#replaceOthers({ caller, service }, { ...chosen, told: told.value }, context)
+    if (key !== '') return this.#replaceOthers({ caller, service }, { ...chosen, told: told.value }, also, context)
     // The dashboard sends the browser there, and must not run a script that a watcher has written.
     if (typeof url !== 'string' || !/^https?:\/\//.test(url))
       return fail('agent_error', 'its watcher names no page for the login')
@@ -121,13 +122,18 @@ export class Connections {
   }
 
   /** The state names the instance at which the login has begun. */
-  async finish(caller: Principal, answer: ProviderAnswer, context: RequestContext): Promise<Result<ConnectionJson>> {
+  async finish(
+    caller: Principal,
+    answer: ProviderAnswer,
+    also: boolean,
+    context: RequestContext,
+  ): Promise<Result<ConnectionJson>> {
     const digits = /^([0-9a-f]{32})\./.exec(answer.state)?.[1]
     for (const { service, entities } of digits === undefined ? [] : this.#offers.all()) {
       const entity = entities.find((one) => one.id.endsWith(digits ?? '') && asksForLogin(one))
       if (entity === undefined) continue
       const told = await this.#change(caller, service, entity, { step: 'finish', ...answer })
-      return told.ok ? this.#replaceOthers({ caller, service }, { entity, told: told.value }, context) : told
+      return told.ok ? this.#replaceOthers({ caller, service }, { entity, told: told.value }, also, context) : told
     }
     return NOT_BEGUN
   }
@@ -144,16 +150,23 @@ export class Connections {
     if (connection.state === 'unknown')
       return fail('agent_offline', `no watcher of ${titleOf(service)} answers, so nothing was deleted`)
     if (!after.some(({ entity }) => isPersonal(entity))) return ok(connection)
-    return (await noteHolder(this.#host, { caller, service }, undefined, context)) ?? ok(connection)
+    return (await noteHolder(this.#host, { caller, service }, [], context)) ?? ok(connection)
   }
 
-  /** A person has one account at a service, so a new one ends those at the other instances. */
-  async #replaceOthers(account: Account, connected: Seen, context: RequestContext): Promise<Result<ConnectionJson>> {
+  /** A person has one account at a service, so a new one ends those at the other instances, unless they ask to keep those. */
+  async #replaceOthers(
+    account: Account,
+    connected: Seen,
+    also: boolean,
+    context: RequestContext,
+  ): Promise<Result<ConnectionJson>> {
     const [{ caller, service }, { entity }] = [account, connected]
     if (isPersonal(entity)) {
-      const failure = await noteHolder(this.#host, account, entity, context)
+      const kept = also ? (await this.#askAll(caller, service, 'show')).filter(holds).map((one) => one.entity.id) : []
+      const holders = [...new Set([entity.id, ...kept])]
+      const failure = await noteHolder(this.#host, account, holders, context)
       if (failure !== undefined) return failure
-      await this.#askAll(caller, service, 'end', (one) => one.id !== entity.id && isPersonal(one))
+      await this.#askAll(caller, service, 'end', (one) => !holders.includes(one.id) && isPersonal(one))
     }
     return ok(this.#json(caller, service, [connected]))
   }
@@ -210,9 +223,13 @@ export class Connections {
     const chosen = this.#chosen(caller, seen) as Seen
     const { entity } = chosen
     const { told } = [chosen, ...seen].find(holds) ?? chosen
-    const { callable, url, observedBy: watcher } = entity.record.profile
+    const { callable, observedBy: watcher } = entity.record.profile
     const { connected_at: at, connected_by: by } = told ?? {}
     const unreachable = seen.filter((one) => one.told === undefined).map((one) => watcherNameOf(one.entity))
+    const spare = seen.find(
+      (one) =>
+        one !== chosen && one.told?.state === 'none' && isRouted(one.entity) && this.#mayConnect(caller, one.entity),
+    )?.entity
     return {
       service: titleOf(service),
       login: callable?.login ?? 'each',
@@ -220,7 +237,8 @@ export class Connections {
       may_connect: this.#mayConnect(caller, entity),
       instance: entity.id,
       ...(watcher && { watcher }),
-      ...(url && URL.canParse(url) && { host: new URL(url).host }),
+      ...hostOf(entity),
+      ...(spare && { spare: { instance: spare.id, watcher: watcherNameOf(spare), ...hostOf(spare) } }),
       ...(callable?.login_hint && { hint: callable.login_hint }),
       ...(typeof at === 'string' && { connected_at: at }),
       ...(typeof by === 'string' && { connected_by: by }),
@@ -274,6 +292,12 @@ export class Connections {
     return this.#dispatcher.askWatcher(entity, LOGIN_PATH, fields, limitMs)
   }
 }
+
+const hostOf = ({
+  record: {
+    profile: { url },
+  },
+}: EntityView): { readonly host?: string } => (url && URL.canParse(url) ? { host: new URL(url).host } : {})
 
 const isShared = ({ record }: EntityView): boolean => record.profile.callable?.login === 'shared'
 

@@ -1,6 +1,6 @@
 /** The addresses at which people connect their accounts, and the refusal that names one (R15). */
 import { type CatalogService, type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
-import { cutText, type Failure, fail, quoteText, type Result } from '@rollcall/protocol'
+import { CALLBACK_PATH, cutText, type Failure, fail, quoteText, type Result } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 
@@ -10,7 +10,7 @@ const WATCHERS_MAX = 3
 /** Never that of a request: whoever chose the redirect URI would get the code of a person to whom they forward the provider's page. */
 const baseOf = ({ config, info }: CallsHost): string => (config.http.dashboardUrl || info.url).replace(/\/+$/, '')
 
-export const redirectUriOf = (host: CallsHost): string => `${baseOf(host)}/connections/callback`
+export const redirectUriOf = (host: CallsHost): string => baseOf(host) + CALLBACK_PATH
 
 /** It is no ticket, and connects whoever opens it. @param subject only lets the page warn another visitor. */
 export const loginLinkOf = (host: CallsHost, service: CatalogService, subject?: string): string => {

@@ -1,6 +1,6 @@
 /**
  * Keeps calls away from a credential that its person has replaced while its watcher was away (R15a). Only the nodes can remember that,
- * so they keep a rule which names the one instance whose credential counts.
+ * so they keep a rule which names the instances whose credentials count.
  */
 import { createHash } from 'node:crypto'
 import type { CatalogService, EntityView, Principal, Registry, RequestContext, RulePlan } from '@rollcall/core'
@@ -31,15 +31,15 @@ export const isPersonal = ({ record }: EntityView): boolean => (record.profile.c
 export const isReplacedAt = (registry: Registry, account: Account, entity: EntityView): boolean =>
   isPersonal(entity) && registry.rules.get(keyOf(registry, account))?.values.includes(entity.id) === false
 
-/** @param holder undefined after a disconnection. */
+/** @param holders ids of instances; none after a disconnection. */
 export const noteHolder = async (
   { registry, log }: CallsHost,
   account: Account,
-  holder: EntityView | undefined,
+  holders: readonly string[],
   context: RequestContext,
 ): Promise<Failure | undefined> => {
   const plan = (): Result<RulePlan> =>
-    ok({ drafts: [{ ...keyOf(registry, account), isOn: true, values: holder ? [holder.id] : [] }], deeds: [] })
+    ok({ drafts: [{ ...keyOf(registry, account), isOn: true, values: holders }], deeds: [] })
   const stored = await registry.rules.change(plan, context)
   // People can still connect during an upgrade, and beyond the limit. In both cases they have no such rule yet.
   if (stored.ok || stored.code === 'feature_unavailable') return undefined

@@ -8,8 +8,12 @@ const versionOf = ({ entity }: Waiting): string =>
   (toolsHashOf(entity.record.profile) ?? NO_TOOLS).slice(0, APPROVED_HASH_CHARS)
 
 /** A version has no summary and no tags, so the record quotes them. */
-const nameOf = ({ kind, name, entity }: Waiting): string =>
-  kind === 'summary' || kind === 'tags' ? `${kind} ${JSON.stringify(textsOf(entity)[kind])}` : name || kind
+const nameOf = ({ kind, name, entity, own, fingerprint }: Waiting): string =>
+  own
+    ? `${name} (as a caller sees it: ${fingerprint.slice(0, APPROVED_HASH_CHARS)})`
+    : kind === 'summary' || kind === 'tags'
+      ? `${kind} ${JSON.stringify(textsOf(entity)[kind])}`
+      : name || kind
 
 export const deedsOfApproval = (
   { id, developerId, name }: CatalogService,

@@ -1,16 +1,32 @@
 /** Finds the definitions that wait for an admin, and plans their approval (Q5). */
-import { type CatalogService, type EntityView, isRouted, type Registry, type RulePlan, titleOf } from '@rollcall/core'
+import {
+  allows,
+  type CatalogService,
+  type EntityView,
+  isRouted,
+  type Principal,
+  type Registry,
+  type RulePlan,
+  titleOf,
+} from '@rollcall/core'
 import type { CallsPort } from '@rollcall/module'
 import {
   compareText,
   type EntityId,
+  isJsonObject,
+  isTool,
+  meaningOfTool,
   ok,
+  REFUSED_PATH,
   type Result,
   type RuleDraft,
   type RuleScope,
   type ServiceId,
+  type Tool,
 } from '@rollcall/protocol'
+import { asksForLogin } from '../logins/links.ts'
 import type { OfferedServices } from '../offered-services.ts'
+import type { Dispatcher } from '../sending/dispatch.ts'
 import { deedsOfApproval } from './approval-deeds.ts'
 import { type Definition, definitionsOf } from './definitions.ts'
 import { APPROVAL, approvalsKey, needsApproval, policyOf, scopeOf } from './policy.ts'
@@ -20,6 +36,8 @@ import { isOfOtherWatcher } from './verdict.ts'
 export interface Waiting extends Definition {
   /** An instance that has it. */
   readonly entity: EntityView
+  /** Present if only the session of a caller has it, and not the registry. */
+  readonly own?: Tool
 }
 
 export interface WaitingService {
@@ -27,34 +45,51 @@ export interface WaitingService {
   readonly waiting: readonly Waiting[]
 }
 
+const ASK_MS = 3_000
+
 export class Approvals {
   readonly #registry: Registry
   readonly #offers: OfferedServices
+  readonly #dispatcher: Dispatcher
 
-  constructor(registry: Registry, offers: OfferedServices) {
+  constructor(registry: Registry, offers: OfferedServices, dispatcher: Dispatcher) {
+    this.#dispatcher = dispatcher
     this.#registry = registry
     this.#offers = offers
   }
 
   /** A copy at a watcher that gets no calls is shown to no model, so it asks for nothing. */
-  waitingIn(service: CatalogService): readonly Waiting[] {
+  waitingIn(service: CatalogService, refused: readonly Waiting[] = []): readonly Waiting[] {
     const policy = policyOf(this.#registry, scopeOf(this.#registry, service))
     const known = new Set(this.#approvedIn(service))
     return this.#registry.catalog
       .entities(service.id)
       .filter((entity) => isRouted(entity) && !isOfOtherWatcher(this.#registry, policy, entity))
       .flatMap((entity) =>
-        definitionsOf(entity).flatMap((one) =>
+        [...definitionsOf(entity), ...refused.filter((one) => one.entity.id === entity.id)].flatMap((one) =>
           known.size < known.add(one.fingerprint).size ? { ...one, entity } : [],
         ),
       )
   }
 
+  /** Asks the watchers of one service, or of all, what they have refused in sessions (Q5a). It can name people, so only admins get it. */
+  async refusedIn(caller: Principal, only?: CatalogService): Promise<readonly Waiting[]> {
+    if (!needsApproval(this.#registry) || !allows(caller, 'admin')) return []
+    const ask = async (entity: EntityView): Promise<readonly Waiting[]> => {
+      const told = await this.#dispatcher.askWatcher(entity, REFUSED_PATH, { caller: caller.subject }, ASK_MS)
+      const tools = told.ok ? [told.value.tools].flat().filter(isJsonObject).filter(isTool) : []
+      return tools.map((own) => ({ kind: 'tool', name: own.name, fingerprint: meaningOfTool(own), entity, own }))
+    }
+    const entities = only ? this.#registry.catalog.entities(only.id) : this.#offers.all().flatMap((one) => one.entities)
+    const asked = entities.filter((one) => isRouted(one) && asksForLogin(one) && one.record.profile.callable?.envelope)
+    return (await Promise.all(asked.map(ask))).flat()
+  }
+
   /** Sorted by name. Fails while the search index is incomplete. */
-  waiting(): Result<readonly WaitingService[]> {
+  waiting(refused: readonly Waiting[] = []): Result<readonly WaitingService[]> {
     const services = needsApproval(this.#registry) ? this.#running() : ok([])
     if (!services.ok) return services
-    const all = services.value.map((service) => ({ service, waiting: this.waitingIn(service) }))
+    const all = services.value.map((service) => ({ service, waiting: this.waitingIn(service, refused) }))
     const some = all.filter(({ waiting }) => waiting.length > 0)
     return ok(some.sort((one, other) => compareText(titleOf(one.service), titleOf(other.service))))
   }
@@ -67,8 +102,8 @@ export class Approvals {
   }
 
   /** Returns the changes that approve these definitions, and that drop the approvals of services which are gone. */
-  approve(service: CatalogService, definitions: readonly Definition[]): readonly RuleDraft[] {
-    return definitions.length === 0 ? [] : this.#withLeftOver([this.#draft(service, definitions)])
+  approve(service: CatalogService, definitions: readonly Waiting[], refused: readonly Waiting[]): readonly RuleDraft[] {
+    return definitions.length === 0 ? [] : this.#withLeftOver([this.#draft(service, definitions, refused)])
   }
 
   /** Returns the changes that approve all that runs, and then require approval. */
@@ -99,7 +134,7 @@ export class Approvals {
    * Keeps an earlier approval while an instance that runs has that definition, as during a rollout. Each stopped `rollcall run`
    * leaves an instance, so of those only the one that ran last counts.
    */
-  #draft(service: CatalogService, added: readonly Definition[]): RuleDraft {
+  #draft(service: CatalogService, added: readonly Waiting[], refused: readonly Waiting[] = []): RuleDraft {
     const scope = scopeOf(this.#registry, service)
     const ids = new Set([service, ...this.#servicesIn(scope)].map(({ id }) => id))
     const all = [...ids].flatMap((id) => this.#registry.catalog.entities(id))
@@ -107,7 +142,13 @@ export class Approvals {
     const present = new Set(
       [...all.filter(isRouted), ...(last ? [last] : [])].flatMap(definitionsOf).map(fingerprintIn),
     )
-    const values = [...this.#approvedIn(service).filter((one) => present.has(one)), ...added.map(fingerprintIn)]
+    for (const { fingerprint } of refused) present.add(fingerprint)
+    // Approving what one caller sees must not drop what was approved for other callers.
+    const keepsAll = added.every(({ own }) => own !== undefined)
+    const values = [
+      ...this.#approvedIn(service).filter((one) => keepsAll || present.has(one)),
+      ...added.map(fingerprintIn),
+    ]
     return { ...approvalsKey(scope), isOn: true, values, note: service.id }
   }
 

@@ -110,7 +110,7 @@ const NOT_ALLOWED = refusal(
   'no rule of the service allows it to a team of yours; ask the owner of the service or an admin for access',
   'not_allowed',
 )
-const NOT_APPROVED = refusal(
+export const NOT_APPROVED: Failure = refusal(
   'its definition is new or has changed, and waits for an admin to approve it with `rollcall service approve`',
   'not_approved',
 )
@@ -146,9 +146,21 @@ export const ruleDenial = (
   if (tool === undefined || permit === FREE) return undefined
   // At the own address, a skill can have another name, which only its watcher knows.
   if (isAgent(entity) && !fingerprintsOf(entity).has(tool)) return undefined
-  const verdict = permit.verdict(tool, () => fingerprintsOf(entity).get(tool))
+  const verdict = permit.verdict(tool, () => fingerprintAt(registry, entity, tool))
   if (verdict !== 'disabled')
     return { passes: undefined, not_allowed: NOT_ALLOWED, not_approved: NOT_APPROVED }[verdict]
   const rule = policyAt(registry, entity)?.disables.find(({ item }) => matchesPattern(spelling(item), spelling(tool)))
   return refusal(rule === undefined ? 'it is disabled' : disabled('the tool', rule), verdict)
+}
+
+/** A watcher at which no member of the team has logged in registers no tools, so those of the instance that ran last stand in. */
+const fingerprintAt = ({ catalog }: Registry, entity: EntityView, tool: string): string | undefined => {
+  const own = fingerprintsOf(entity)
+  const service = own.size === 0 && entity.record.profile.callable?.login ? catalog.of(entity.id) : undefined
+  if (service === undefined) return own.get(tool)
+  const [last] = catalog
+    .entities(service.id)
+    .filter((one) => fingerprintsOf(one).has(tool))
+    .sort((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
+  return last && fingerprintsOf(last).get(tool)
 }

@@ -15,11 +15,11 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
-import { withLoginLink } from '../logins/links.ts'
+import { asksForLogin, withLoginLink } from '../logins/links.ts'
 import { isReplacedAt, REPLACED } from '../logins/replaced.ts'
 import { standIn } from '../logins/stand-in.ts'
 import { callerFields } from '../refusals.ts'
-import { isFree, permitAt } from '../rules/verdict.ts'
+import { isFree, NOT_APPROVED, permitAt } from '../rules/verdict.ts'
 import { cachedFingerprint } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
@@ -113,9 +113,12 @@ export class CallSender {
       }
     if (session.onlyReads && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
     const definition = tool === undefined ? '' : cachedFingerprint(tool)
-    // A window gets no list, so only the called definition matters, which the choice of the instance has checked.
+    // A window gets no list, so only the called definition matters. With a login, that may be one which only this caller sees.
+    const approved = asksForLogin(entity) ? (permit.json.approved ?? []) : [definition]
+    // The definition may come from another instance, and a watcher of release 0.4 trusts the one that it is sent.
+    if (tool !== undefined && permit.verdict(tool.name, () => definition) === 'not_approved') return NOT_APPROVED
     return {
-      permit: permit.needsApproval ? { approved: [definition] } : undefined,
+      permit: permit.needsApproval ? { approved } : undefined,
       session: { ...session, definition },
     }
   }

@@ -280,9 +280,3 @@ test('an agent that streams without end or returns 100 MB fails only its own cal
     assert.equal(usual, 'Bonjour (hello)')
   }
 })
-
-test('a task holds no connection between two waits', async () => {
-  const { agent, begin } = await offer('resting')
-  for (let count = 0; count < 20; count++) await begin('hold')
-  await eventually('closed streams', async () => (await agent.connections()) < 5)
-})

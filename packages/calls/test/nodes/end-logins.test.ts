@@ -95,3 +95,11 @@ test('a name from the audit log counts only if it is that of one person of this 
   assert.deepEqual(await endedBy('ada'), ['#ada'])
   assert.match((await revoke('ada')).stdout, /^no known login was ended: 2 people .*\n.*#1815.*\n.*#3/)
 })
+
+test("Q7: the object id that Entra shows to admins ends a person's login", async () => {
+  issuer.claims = { sub: 'of-this-application', oid: 'object-7', tid: 'tenant', ver: '2.0' }
+  await cluster.command('login --device')
+  assert.equal((await call()).stdout, 'hi')
+  await revoke('object-7')
+  assert.match((await call()).stderr, /an admin has ended this login/)
+})

@@ -241,7 +241,7 @@ test('a login outlasts a wrong secret of the client, and a refusal that may be t
   const { server } = await offered('lasting', client)
   server.expireTokens()
   server.clients.set('known', { secret: 'rotated' })
-  assert.match(await owner.call('lasting:whoami'), /^agent_offline: .*invalid_client/)
+  assert.match(await owner.call('lasting:whoami'), /^login_required: .*invalid_client/)
   server.clients.set('known', { secret: client.client_secret })
   assert.equal(await owner.call('lasting:whoami'), 'olga')
 
@@ -270,7 +270,7 @@ test('a member of the team logs in once for everybody, with a registered client'
   const service = { name: 'team-wide', url: server.url, callable: true, login: 'shared' }
   const watcher = await watch([service])
   await reaches('team-wide', 'login_awaited')
-  assert.match((await owner.begin('team-wide')).message, /must register one, and set client_id/)
+  assert.match((await owner.begin('team-wide')).message, /must register one .*, and set client_id/)
   watcher.want([{ ...service, client_id: 'known', client_secret: 'secret-of-the-client' }])
   assert.match(await sam.call('team-wide:whoami'), /^login_required: .*A member of its team can open/)
   assert.equal((await sam.show('team-wide')).may_connect, false)

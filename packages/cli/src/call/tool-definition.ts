@@ -31,7 +31,7 @@ export const registeredTool = async ({ context, target }: Call, name: string): P
   throw new CommandError({
     code: 'tool_not_found',
     exit: EXIT.notFound,
-    message: `${target.name} has not registered the tool ${name}; ${others}. A path begins with /`,
+    message: `${target.name} has not registered the tool ${name}; ${others}. A path begins with /${name.includes(' ') ? '. To give an agent a task, call its callable service as TEAM/NAME' : ''}`,
   })
 }
 

@@ -1,5 +1,5 @@
 import { constants } from 'node:os'
-import { type Entity, RollcallError } from '@rollcall/client'
+import { type Entity, RollcallError, type ServiceDetail } from '@rollcall/client'
 import { routableOrAll } from '@rollcall/core'
 import { isJsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
@@ -13,7 +13,7 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
-import { findNamed, type Named } from '../remote/find-service.ts'
+import { findNamed, findService, type Named } from '../remote/find-service.ts'
 import { rulesOf } from '../remote/rules.ts'
 
 interface Options {
@@ -58,7 +58,8 @@ export const call = (command: Command) => {
     const given = what === undefined || isPath(what) ? undefined : toolCallOf(what)
     const { named, text, tool } = await calleeOf(context, first, what)
     const toolCall = tool === undefined ? given : toolCallOf(tool)
-    const { service } = named
+    const isForNode = (toolCall ?? options.task) !== undefined && !options.direct
+    const service = (isForNode ? await callableTwinOf(context, named) : undefined) ?? named.service
     // Stopped instances count only if none runs, so that an owner can take an offer back.
     const offers = routableOrAll(service?.instances ?? [])
       .map(({ callable }) => callable)
@@ -102,6 +103,17 @@ export const call = (command: Command) => {
       )
     })
   }
+}
+
+/** An agent that has registered itself first holds the bare name, and its watcher offers it as another service. */
+const callableTwinOf = async (context: Context, { id, service }: Named): Promise<ServiceDetail | undefined> => {
+  if (id === undefined || service?.instances.some(({ callable, transport }) => callable || transport)) return undefined
+  // Nodes before 0.5 lack this route.
+  const twin = await context
+    .client()
+    .read(`/v1/calls/stand-in?id=${id}`)
+    .catch((error: unknown) => (error instanceof RollcallError ? undefined : Promise.reject(error)))
+  return typeof twin?.service_id === 'string' ? findService(context, twin.service_id) : undefined
 }
 
 /** For `A:B` with a second argument, scripts expect this code whenever no service has the whole name. */

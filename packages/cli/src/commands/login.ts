@@ -1,6 +1,6 @@
 import { constants } from 'node:os'
 import { isJsonObject, type JsonObject, textsIn } from '@rollcall/protocol'
-import type { Command } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import { connectService } from '../login/connect-service.ts'
 import type { LoginOptions } from '../login/log-in.ts'
 import type { SavedLogin } from '../login/login-file.ts'
@@ -16,10 +16,23 @@ export const login = (command: Command) => {
     .argument('[service]', 'a service that asks for a login or a key; a key can also come from standard input')
     .option('--device', 'confirm a code on any device (default where no browser can be opened)')
     .option('--client-id <id>', 'public client at the issuer (default: that of the dashboard)')
-  return async (context: Context, service: string | undefined, options: LoginOptions): Promise<undefined> => {
-    if (service !== undefined && (options.device ?? options.clientId) !== undefined)
-      throw new UsageError('--device and --client-id are for the login at the registry; omit them, or the service.')
-    if (service !== undefined) return connectService(context, service)
+    .option('--client-secret <text>', 'for Google, whose desktop clients have one that is not confidential')
+    .option('--port <number>', 'port of the redirect URI, for an issuer that compares it (default: a free one)', portOf)
+    .option('--also', 'with a service: connect at one more of its instances, in case a watcher fails')
+  return async (
+    context: Context,
+    service: string | undefined,
+    options: LoginOptions & { readonly also?: true },
+  ): Promise<undefined> => {
+    if (
+      service !== undefined &&
+      (options.device ?? options.clientId ?? options.clientSecret ?? options.port) !== undefined
+    )
+      throw new UsageError(
+        '--port, --client-secret, --device and --client-id are for the login at the registry; omit them, or the service.',
+      )
+    if (service !== undefined) return connectService(context, service, options.also)
+    if (options.also) throw new UsageError('--also needs a service.')
     // Imported on demand: other commands start faster without the OAuth library.
     const { logIn } = await import('../login/log-in.ts')
     const stop = new AbortController()
@@ -30,6 +43,11 @@ export const login = (command: Command) => {
     const { login, caller } = await logIn(context, options, stop.signal).finally(release)
     print(context, login, caller)
   }
+}
+
+const portOf = (text: string): number => {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) return Number(text)
+  throw new InvalidArgumentError('Expected a port from 1 to 65535.')
 }
 
 const print = (context: Context, login: SavedLogin, caller: JsonObject): void => {

@@ -40,7 +40,7 @@ export class FollowedImport {
   readonly #init: FollowedInit
   readonly #ids: ServerIds
   readonly #knownTools: KnownTools = new Map()
-  readonly #knownOAuth = new Set<string>()
+  readonly #knownOAuth = new Map<string, string>()
   /** The servers that were last read, by file and project. */
   readonly #tables = new Map<string, JsonObject>()
   #stamps = new Map<string, string>()

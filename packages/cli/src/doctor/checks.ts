@@ -2,6 +2,8 @@
  * Checks of `rollcall doctor`, from name resolution to an entity that other nodes show as active. A check is skipped if
  * a check that it requires failed.
  */
+import { STEP_NAMES } from '@rollcall/protocol'
+
 export const CHECKS = [
   'dns',
   'tcp',
@@ -18,6 +20,7 @@ export const CHECKS = [
   'instances',
   'key',
   'cluster',
+  ...STEP_NAMES,
 ] as const
 export type CheckName = (typeof CHECKS)[number]
 

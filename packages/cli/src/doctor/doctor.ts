@@ -28,6 +28,7 @@ import { checkCertificate, checkName, checkPort, endpointOf } from './reach.ts'
 import { lastRejection, type Rejection } from './rejection.ts'
 import type { Session } from './session.ts'
 import { checkUpgrade } from './upgrade.ts'
+import { wayOfCalls } from './way-of-calls.ts'
 
 const REJECTION_TIMEOUT_MS = 2_000
 /** Nodes learn that they agree with the next status, which takes up to 5 s. */
@@ -53,6 +54,8 @@ export class Doctor {
   #date: DateHeader | undefined
   #session: Session | undefined
   #entity: Entity | undefined
+  /** The id of its service, if the entity is offered for calls. */
+  #callable: string | undefined
   #rejection: Rejection | undefined
   /** Set once a heartbeat of the doctor made the entity active. */
   #activated: SessionEntity | undefined
@@ -85,6 +88,7 @@ export class Doctor {
       { name: 'instances', requires: ['record'], run: () => this.#instances() },
       { name: 'key', requires: ['record'], run: async () => this.#key() },
       { name: 'cluster', requires: ['http'], run: () => this.#health() },
+      ...wayOfCalls(this.#context, this.#target.registry, () => this.#callable),
     ]
   }
 
@@ -173,6 +177,7 @@ export class Doctor {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
       const client = this.#context.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
+      this.#callable = service.service_id
       this.warnings = await exposuresOf(client, service.service_id)
       return checkCalls(service, entity, await rulesOf(client, service.service_id))
     } catch (error) {

@@ -1,5 +1,5 @@
 /** What `rollcall dev --import --start` adds to the entries: the watcher runs local servers, and offers all tools. */
-import { CLUSTER_TOKEN_PREFIX, foldText, type JsonObject } from '@rollcall/protocol'
+import { CALLBACK_PATH, CLUSTER_TOKEN_PREFIX, foldText, type JsonObject } from '@rollcall/protocol'
 import { LEFT_OUT_PROGRAM } from './editors/local.ts'
 import { type Draft, objectIn, objectsIn, type Program, textIn } from './found.ts'
 
@@ -42,7 +42,7 @@ export const listedNameOf = ({ name, members }: Draft): string =>
   members.id === undefined ? name : `${name}-${members.id}`
 
 /** Returns the further members of an entry. */
-export const callableMembers = (draft: Draft, wantsOAuth = false): JsonObject => {
+export const callableMembers = (draft: Draft, login?: string): JsonObject => {
   const { members, program } = draft
   if (members.protocol !== 'mcp' || (program ?? members.url ?? members.connect) === undefined) return {}
   const known = hidesTools(draft) ? objectsIn(members.tools).map((tool) => String(tool.name)) : draft.onlyTools
@@ -55,9 +55,22 @@ export const callableMembers = (draft: Draft, wantsOAuth = false): JsonObject =>
     ...(hasLogin && { private_tools: true }),
     callable: tools === undefined || (tools.length > 0 && tools),
     // All tokens of `dev` are those of one person.
-    ...(wantsOAuth && tools?.length !== 0 && { login: 'shared' }),
+    ...(login && tools?.length !== 0 && { login, ...clientMembers(draft) }),
     // The editor had both before.
     ...(tools?.length !== 0 && { resources: true, roots: true }),
+  }
+}
+
+const clientMembers = (draft: Draft): JsonObject => {
+  if (draft.oauthClient === undefined) return {}
+  const { id, secret, scopes } = draft.oauthClient
+  draft.notes.push(
+    `logs in as the editor's client ${id}; at its provider, add the address of the dashboard with ${CALLBACK_PATH} as a redirect URI`,
+  )
+  return {
+    client_id: id,
+    ...(secret && { client_secret: draft.variableFor('the secret of its client', 'CLIENT_SECRET', secret) }),
+    ...(scopes.length > 0 && { scopes }),
   }
 }
 

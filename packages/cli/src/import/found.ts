@@ -39,6 +39,8 @@ export class Reading {
   readonly consulted = new Set<string>()
   /** Returns the servers to read in place of those that a table in the file of an editor has. */
   serversOf: (written: JsonObject, project: string | undefined) => JsonObject = (written) => written
+  /** Its servers will take calls, so whatever restricts them in the editor must go on doing so. */
+  isCallable = false
   readonly #names: VariableNames
 
   constructor(file: string, environment: Environment, names: VariableNames) {
@@ -65,6 +67,10 @@ export class Draft implements Origin {
   /** Values of the variables that stand for secrets. */
   readonly secrets: Record<string, string> = {}
   program: Program | undefined
+  /** As which client the editor logs in. */
+  oauthClient:
+    | { readonly id: string; readonly secret: string | undefined; readonly scopes: readonly string[] }
+    | undefined
   /** The editor shows only these tools, and none of the hidden ones. */
   onlyTools: readonly string[] | undefined
   readonly hidden: ((tool: string) => boolean)[] = []

@@ -27,7 +27,7 @@ interface Purpose extends Pick<ImportOptions, 'start'> {
     /** Of its nodes. */
     readonly ports: readonly number[]
     readonly knownTools: KnownTools
-    readonly knownOAuth: Set<string>
+    readonly knownOAuth: Map<string, string>
     /** Returns what tells a callable server from others of its name. */
     readonly idOf: (draft: Draft) => string | undefined
     /** The screen shows the cluster by now, so nobody can be asked. */
@@ -96,7 +96,11 @@ export const imported = async (
   const output = new Output(before.text, before.file)
   const names = new VariableNames(before.text, context.environment)
   const readings = files.map((file) => new Reading(resolve(context.path(file, 'FILE')), context.environment, names))
-  for (const reading of readings) dev?.onReading(reading)
+  const isCallable = start && dev !== undefined
+  for (const reading of readings) {
+    reading.isCallable = isCallable
+    dev?.onReading(reading)
+  }
   let drafts: readonly Draft[] = []
   for (const reading of readings) drafts = drafts.concat(await readSource(reading))
   keepLatest(drafts)
@@ -108,7 +112,6 @@ export const imported = async (
   const listed = await Listed.of(output, context.environment)
   const toolless = new Map<Draft, Entry>()
   const claimed = new Set<Entry>()
-  const isCallable = start && dev !== undefined
   if (isCallable) joinTwins(drafts)
   for (const draft of drafts) {
     if (dev !== undefined && pointsAtRollcall(draft, dev.ports)) draft.skipped ??= 'it is rollcall itself'
@@ -129,7 +132,7 @@ export const imported = async (
   const added = drafts.filter((draft) => isKept(draft) && !toolless.has(draft))
   const withOAuth = isCallable ? await findOAuthServers(context, added, dev.knownOAuth) : undefined
   const servers = added.map((draft) => {
-    const further = isCallable ? callableMembers(draft, withOAuth?.has(draft)) : {}
+    const further = isCallable ? callableMembers(draft, withOAuth?.get(draft)) : {}
     output.add({ ...entryOf(draft), ...further }, draft.identity === undefined ? undefined : draft)
     return { draft, isOffered: Boolean(further.callable) }
   })

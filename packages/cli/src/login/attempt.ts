@@ -10,6 +10,7 @@ export interface Attempt extends Pick<Provider, 'parameters'> {
   readonly context: Context
   readonly issuer: Issuer
   readonly browser: BrowserCommand | undefined
+  readonly port?: number | undefined
   readonly clock: Clock
   readonly signal: AbortSignal
 }

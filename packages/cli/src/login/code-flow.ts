@@ -19,18 +19,24 @@ export const codeFlow = async (attempt: Attempt): Promise<oauth.TokenEndpointRes
   const url = authorizationUrl(attempt)
   const listener = createServer()
   try {
-    await once(listener.listen(0, '127.0.0.1'), 'listening')
+    await once(listener.listen(attempt.port ?? 0, '127.0.0.1'), 'listening').catch(({ code }) => {
+      throw loginFailed(
+        `cannot listen on port ${attempt.port ?? 0} (${code}); stop the program that has it, or pass another --port`,
+      )
+    })
     const redirect = `http://127.0.0.1:${(listener.address() as AddressInfo).port}/login`
     const own = { response_type: 'code', client_id: client.client_id, redirect_uri: redirect, state, nonce }
     for (const [name, value] of Object.entries({ ...parameters, ...own, ...challenge }))
       url.searchParams.set(name, value)
+    if (attempt.port === undefined)
+      context.printError(`If the issuer refuses the redirect URI ${redirect}, pass the port that it knows as --port.`)
     context.printError('To log in, open this URL in a browser on this machine:')
     context.printError(`  ${url.href}`)
     if (browser !== undefined) openPage(context, browser, url.href)
     const answer = await answerAt(listener, state, attempt)
     return await issuer.ask(async (options) => {
       const code = oauth.validateAuthResponse(server, client, answer, state)
-      const sent = [server, client, oauth.None(), code, redirect, verifier, options] as const
+      const sent = [server, client, issuer.authentication, code, redirect, verifier, options] as const
       const response = await oauth.authorizationCodeGrantRequest(...sent)
       return oauth.processAuthorizationCodeResponse(server, client, response, { expectedNonce: nonce })
     })

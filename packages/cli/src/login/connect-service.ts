@@ -21,15 +21,16 @@ const withClient = async (context: Context, work: (client: RollcallClient) => Pr
   }
 }
 
-export const connectService = (context: Context, service: string): Promise<undefined> =>
+export const connectService = (context: Context, service: string, also = false): Promise<undefined> =>
   withClient(context, async (client) => {
     const { caller, connections } = await client.connections(service)
-    const shown = connections[0] as ConnectionJson
+    const [first, kept] = [connections[0] as ConnectionJson, also ? { also } : {}]
+    const shown = also ? spareOf(first) : first
     // The node knows why it is not possible, and nobody should type a key first.
     if (!shown.may_connect || shown.state === 'unknown')
       await client.addConnection({ service, instance: shown.instance })
     for (const line of consentLines(shown, caller)) context.note(line)
-    const done = await (shown.login === 'key' ? withKey(client, shown) : withOAuth(context, client, shown))
+    const done = await (shown.login === 'key' ? withKey(client, shown, kept) : withOAuth(context, client, shown, kept))
     context.result({
       json: done,
       quiet: [done.service],
@@ -37,6 +38,15 @@ export const connectService = (context: Context, service: string): Promise<undef
       notes: done.login === 'key' ? ['your next call shows whether its server takes the key'] : [],
     })
   })
+
+type Kept = { readonly also?: boolean }
+
+const spareOf = ({ host: _, spare, ...rest }: ConnectionJson): ConnectionJson => {
+  if (spare !== undefined) return { ...rest, ...spare }
+  throw new UsageError(
+    `${rest.service} has no further instance that answers, and at which you are not connected; omit --also.`,
+  )
+}
 
 const consentLines = ({ service, login, host, watcher, hint }: ConnectionJson, caller: string): readonly string[] => {
   const server = host === undefined ? service : `${service} at ${host}`
@@ -50,10 +60,14 @@ const consentLines = ({ service, login, host, watcher, hint }: ConnectionJson, c
   ]
 }
 
-const withKey = async (client: RollcallClient, { service, instance }: ConnectionJson): Promise<ConnectionJson> => {
+const withKey = async (
+  client: RollcallClient,
+  { service, instance }: ConnectionJson,
+  kept: Kept,
+): Promise<ConnectionJson> => {
   const key = await askKey()
   if (key === '') throw new UsageError('no key was entered; nothing was connected.')
-  return client.addConnection({ service, instance, key })
+  return client.addConnection({ service, instance, key, ...kept })
 }
 
 /** The provider knows only the dashboard as a place to return to, and the browser does not have the token of this command. */
@@ -61,6 +75,7 @@ const withOAuth = async (
   context: Context,
   client: RollcallClient,
   { service, instance }: ConnectionJson,
+  kept: Kept,
 ): Promise<ConnectionJson> => {
   const { authorization_url: url = '' } = await client.addConnection({ service, instance })
   // Also with --quiet and --json, because nobody can go on without it.
@@ -72,9 +87,12 @@ const withOAuth = async (
     const answer = new URLSearchParams(/\?([^#]*)/.exec(entered)?.[1])
     const problem = problemOfPaste(answer, new URL(url).searchParams)
     if (problem === undefined)
-      return client.finishConnection(
-        Object.fromEntries(['state', 'code', 'iss', 'error'].map((name) => [name, answer.get(name) ?? ''])),
-      )
+      return client.finishConnection({
+        ...Object.fromEntries(
+          [...answer].filter(([name]) => /^(?:state|code|iss|error|error_description)$/.test(name)),
+        ),
+        ...kept,
+      })
     if (entered === '' || pastes === PASTES_MAX || process.stdin.isTTY !== true)
       throw new UsageError(`${problem}; nothing was connected.`)
     context.printError(problem)

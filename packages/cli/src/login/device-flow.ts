@@ -22,7 +22,9 @@ export const requestDeviceCode = async ({ issuer, parameters }: Attempt): Promis
   return issuer.ask(async (options) => {
     const sent = [server, client, oauth.None(), { ...parameters, ...challenge }, options] as const
     const response = await oauth.deviceAuthorizationRequest(...sent)
-    return { ...(await oauth.processDeviceAuthorizationResponse(server, client, response)), verifier }
+    // Google has kept the name of a draft.
+    const named = new Response((await response.text()).replace('"verification_url"', '"verification_uri"'), response)
+    return { ...(await oauth.processDeviceAuthorizationResponse(server, client, named)), verifier }
   })
 }
 
@@ -52,6 +54,6 @@ const poll = ({ issuer }: Attempt, { device_code, verifier }: DeviceCode): Promi
     const { server, client } = issuer
     const additionalParameters = new URLSearchParams(options.additionalParameters)
     additionalParameters.set('code_verifier', verifier)
-    const sent = [server, client, oauth.None(), device_code, { ...options, additionalParameters }] as const
+    const sent = [server, client, issuer.authentication, device_code, { ...options, additionalParameters }] as const
     return oauth.processDeviceCodeResponse(server, client, await oauth.deviceCodeGrantRequest(...sent))
   })

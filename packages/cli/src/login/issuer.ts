@@ -1,6 +1,6 @@
 /** Sends the requests of a public OAuth client to its issuer. */
 import { proxiedFetch, reasonOf } from '@rollcall/client'
-import { isLoopback, parseJsonObject, quoteText } from '@rollcall/protocol'
+import { isLoopback, isProviderOutage, parseJsonObject, quoteText } from '@rollcall/protocol'
 import * as oauth from 'oauth4webapi'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { LOCK_MS_MAX } from './lock.ts'
@@ -18,6 +18,7 @@ type RequestOptions = oauth.TokenEndpointRequestOptions & oauth.DiscoveryRequest
 export class Issuer {
   readonly server: oauth.AuthorizationServer
   readonly client: oauth.Client
+  readonly authentication: oauth.ClientAuth
   readonly #own: IssuerClient
   readonly #signal: AbortSignal | undefined
 
@@ -35,6 +36,7 @@ export class Issuer {
     this.#signal = signal
     this.server = server
     this.client = { client_id: own.clientId }
+    this.authentication = own.clientSecret ? oauth.ClientSecretPost(own.clientSecret) : oauth.None()
   }
 
   /** As for a node, only an issuer on this machine may do without TLS. */
@@ -66,8 +68,14 @@ export class Issuer {
 
   async refresh(refreshToken: string): Promise<Tokens> {
     const { server, client } = this
+    const { issuer, resource, scope } = this.#own
+    const additionalParameters = { ...(resource && { resource }), ...(scope && { scope }) }
     const answer = await this.ask(async (options) => {
-      const response = await oauth.refreshTokenGrantRequest(server, client, oauth.None(), refreshToken, options)
+      const response = await oauth.refreshTokenGrantRequest(server, client, this.authentication, refreshToken, {
+        ...options,
+        additionalParameters,
+      })
+      await rejectRefusal(issuer, response)
       return oauth.processRefreshTokenResponse(server, client, response)
     })
     return { ...this.tokensIn(answer), refreshToken: answer.refresh_token ?? refreshToken }
@@ -79,7 +87,7 @@ export class Issuer {
     if (server.revocation_endpoint === undefined) return false
     await this.ask(async (options) => {
       const hinted = { ...options, additionalParameters: { token_type_hint: 'refresh_token' } }
-      const response = await oauth.revocationRequest(server, client, oauth.None(), refreshToken, hinted)
+      const response = await oauth.revocationRequest(server, client, this.authentication, refreshToken, hinted)
       await oauth.processRevocationResponse(response)
     })
     return true
@@ -138,5 +146,36 @@ const failureOf = (issuer: string, error: unknown): CommandError => {
   if (error.error === 'expired_token') return loginFailed(EXPIRED, error)
   const what = error.error === 'access_denied' ? `the login was denied at ${issuer}` : `${issuer} has refused`
   const reason = [error.error, error.error_description].filter(Boolean).join(': ')
-  return loginFailed(`${what}: ${quoteText(reason, REASON_CHARS_MAX)}`, error)
+  return loginFailed(`${what}: ${quoteText(reason, REASON_CHARS_MAX)}${remedyFor(reason)}`, error)
+}
+
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/AADSTS(?:7000218|9002327)/, 'pass a client of the kind "mobile and desktop" as --client-id'],
+  [/client.?secret/i, 'pass --client-secret, or a public client as --client-id'],
+  [/redirect.?ur[il]/i, 'pass the port that the issuer knows as --port'],
+  [/invalid_client|unauthorized_client/, 'pass a public client that allows this kind of login as --client-id'],
+  [/invalid_scope/, 'the operator can correct access.login_scopes'],
+  [/invalid_target|audience/i, 'the operator can correct access.dashboard_parameters'],
+]
+
+const remedyFor = (reason: string): string => {
+  const [, remedy] = REMEDIES.find(([pattern]) => pattern.test(reason)) ?? []
+  return remedy === undefined ? '' : `; ${remedy}`
+}
+
+/** The issuer will not renew this login, whatever its words for that are. */
+export class RenewalRefused extends CommandError {}
+
+/** A page without an error of OAuth can be that of a proxy or a hotel, and must not end the login. */
+const rejectRefusal = async (issuer: string, response: Response): Promise<void> => {
+  const { status } = response
+  const { error, error_description: description } = parseJsonObject(await response.clone().text()) ?? {}
+  const isPlain = status === 401 && !response.headers.get('content-type')?.includes('html')
+  if (
+    !(isPlain || /invalid_|grant|token|client|_required$/.test(String(error))) ||
+    isProviderOutage(status, String(error))
+  )
+    return
+  const reason = quoteText([error ?? `HTTP ${status}`, description].filter(Boolean).join(': '), REASON_CHARS_MAX)
+  throw new RenewalRefused({ code: 'login_failed', exit: EXIT.rejected, message: `${issuer} has refused: ${reason}` })
 }

@@ -1,6 +1,6 @@
 /** Gets tokens from the issuer of the registries in use, and saves them once a node has accepted them. */
 import { RollcallClient, systemClock } from '@rollcall/client'
-import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import { isEntra, isJsonObject, type JsonObject, lastingLogin } from '@rollcall/protocol'
 import { getValidatedIdTokenClaims, type TokenEndpointResponse } from 'oauth4webapi'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
@@ -16,7 +16,11 @@ import { providerOf } from './provider.ts'
 export interface LoginOptions {
   readonly device?: true
   readonly clientId?: string
+  readonly clientSecret?: string
+  readonly port?: number
 }
+
+const OPAQUE = '. If only the issuer can verify its access tokens, the operator must set access.dashboard_token = "id"'
 
 /** Returns the saved login, and the `caller` of `GET /v1/login` for it. */
 export const logIn = async (
@@ -26,25 +30,43 @@ export const logIn = async (
 ): Promise<{ readonly login: SavedLogin; readonly caller: JsonObject }> => {
   const { urls } = context.registries
   const nodes = context.optionsWithoutToken(urls)
-  const { client, parameters } = await providerOf(new RollcallClient(nodes), options.clientId?.trim(), signal)
+  const provider = await providerOf(new RollcallClient(nodes), options.clientId?.trim(), signal)
+  const client = { ...provider.client, clientSecret: options.clientSecret?.trim() || undefined }
   const issuer = await Issuer.discover(client, signal)
+  const [page, { scope = '', ...chosen }] = [issuer.server.authorization_endpoint, provider.parameters]
+  const parameters = Object.fromEntries(
+    Object.entries({ ...lastingLogin(page, scope), ...chosen }).filter(([, value]) => value !== ''),
+  )
   const browser = browserCommand(context.environment)
-  const answer = await authorize({ context, issuer, parameters, browser, clock: systemClock, signal }, options)
+  const answer = await authorize(
+    { context, issuer, parameters, browser, port: options.port, clock: systemClock, signal },
+    options,
+  )
   const tokens = issuer.tokensIn(answer)
   const { caller, rejection } = await new RollcallClient({ ...nodes, token: tokens.token }).read('/v1/login', {
     signal,
   })
-  if (!isJsonObject(caller)) throw loginFailed(`the issuer has logged you in, but the node refuses: ${rejection}`)
+  if (!isJsonObject(caller)) {
+    const mayBeOpaque = client.tokenKind === 'access' && /JSON Web Token|not signed by|mistyped/.test(String(rejection))
+    throw loginFailed(`the issuer has logged you in, but the node refuses: ${rejection}${mayBeOpaque ? OPAQUE : ''}`)
+  }
   const claims = getValidatedIdTokenClaims(answer)
   const subject = String(caller.subject)
   const name = [claims?.preferred_username, claims?.email].find((text) => typeof text === 'string') ?? subject
-  const login = { registries: urls, name, subject, ...client, ...tokens }
+  const login = {
+    registries: urls,
+    name,
+    subject,
+    ...client,
+    ...(isEntra(page) && { scope: parameters.scope }),
+    ...tokens,
+  }
   await save(context, login)
   return { login, caller }
 }
 
 const authorize = async (attempt: Attempt, { device }: LoginOptions): Promise<TokenEndpointResponse> => {
-  if (device === undefined && attempt.browser !== undefined) return codeFlow(attempt)
+  if (device === undefined && (attempt.browser ?? attempt.port) !== undefined) return codeFlow(attempt)
   const code = await requestDeviceCode(attempt).catch((error: unknown) => {
     // An issuer may offer device codes, but not to this client.
     if (device || !(error instanceof CommandError && error.code === 'login_failed')) throw error

@@ -10,6 +10,9 @@ import { type Environment, homeOf } from '../local/home.ts'
 export interface IssuerClient {
   readonly issuer: string
   readonly clientId: string
+  readonly clientSecret?: string | undefined
+  /** Present if the issuer needs the scopes again for each renewal. */
+  readonly scope?: string | undefined
   /** The token that nodes take. */
   readonly tokenKind: 'access' | 'id'
   /** RFC 8707. Some issuers need it again for each token. */
@@ -51,7 +54,7 @@ const isLogin = (value: unknown): value is SavedLogin =>
   isJsonObject(value) &&
   Array.isArray(value.registries) &&
   [value.issuer, value.clientId, value.token, value.name, value.subject, ...value.registries].every(isText) &&
-  [value.refreshToken ?? '', value.resource ?? ''].every(isText) &&
+  [value.refreshToken ?? '', value.resource ?? '', value.clientSecret ?? '', value.scope ?? ''].every(isText) &&
   [value.renewAtMs, value.expiresAtMs].every(Number.isFinite) &&
   (value.tokenKind === 'access' || value.tokenKind === 'id') &&
   /^[!-~]+$/.test(String(value.token))

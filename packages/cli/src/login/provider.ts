@@ -26,7 +26,12 @@ export const providerOf = async (
   const pairs = Object.entries(isJsonObject(provider.parameters) ? provider.parameters : {})
   const parameters = Object.fromEntries(pairs.map(([name, value]) => [name, String(value)]))
   return {
-    client: { issuer, clientId, tokenKind: provider.token === 'id' ? 'id' : 'access', resource: parameters.resource },
+    client: {
+      issuer,
+      clientId,
+      tokenKind: provider.token === 'id' ? 'id' : 'access',
+      resource: parameters.resource || undefined,
+    },
     parameters: { ...parameters, scope: [...new Set(['openid', 'profile', ...textsIn(provider.scopes)])].join(' ') },
   }
 }

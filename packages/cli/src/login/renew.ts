@@ -1,4 +1,4 @@
-import { errorCodeOf, Issuer } from './issuer.ts'
+import { Issuer, RenewalRefused } from './issuer.ts'
 import { withLock } from './lock.ts'
 import { readLogins, type SavedLogin, writeLogins } from './login-file.ts'
 
@@ -20,7 +20,7 @@ export const renew = async (path: string, seen: SavedLogin): Promise<void> => {
     try {
       save(await issuer.refresh(login.refreshToken))
     } catch (error) {
-      if (errorCodeOf(error) === 'invalid_grant') save({ refreshToken: undefined })
+      if (error instanceof RenewalRefused) save({ refreshToken: undefined })
       throw error
     }
   })

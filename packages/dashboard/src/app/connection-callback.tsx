@@ -17,7 +17,10 @@ export const ConnectionCallback = (): JSX.Element => {
     if (!isOwn) return
     // The code should not stay in the history of the browser.
     navigate('/connections/callback', { replace: true })
-    const answer = ['state', 'code', 'iss', 'error'].map((name) => [name, address.searchParams.get(name) ?? ''])
+    const answer = ['state', 'code', 'iss', 'error', 'error_description'].map((name) => [
+      name,
+      address.searchParams.get(name) ?? '',
+    ])
     postStep<ConnectionJson>('/v1/connections/callback', Object.fromEntries(answer)).then(
       ({ service }) => navigate(connectionPath(service), { replace: true }),
       setError,

@@ -1,23 +1,16 @@
-/** Speaks to one instance of an agent with the official client of A2A. Loading that is slow: import this on demand. */
+/**
+ * Speaks to one instance of an agent. The official client of A2A writes the requests. It does not read the answers, because it drops
+ * or rejects whatever is not exactly of the announced version. Loading it is slow: import this on demand.
+ */
 import { randomUUID } from 'node:crypto'
-import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
-import { AgentCard, Message, type StreamResponse, type Task } from '@a2a-js/sdk'
+import { AgentCard, Message } from '@a2a-js/sdk'
 import { type Client, ClientFactory, JsonRpcTransportFactory, RestTransportFactory } from '@a2a-js/sdk/client'
-import { EndpointFault } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
-import type { Fetcher } from '@rollcall/upstream'
-import {
-  MESSAGE_BYTES_MAX,
-  networkReason,
-  newPace,
-  plainRequestOf,
-  Refused,
-  sendOnce,
-  tooMuch,
-} from '@rollcall/upstream'
+import { type Fetcher, MESSAGE_BYTES_MAX, plainRequestOf, sendOnce, TooMuch } from '@rollcall/upstream'
 import type { AgentInterface } from '../types.ts'
-
-export type Update = NonNullable<StreamResponse['payload']>
+import { AgentError, asFault, valuesIn } from './answers.ts'
+import { textPart } from './parts.ts'
+import { type Task, type Update, updateIn } from './updates.ts'
 
 export interface Said {
   /** In the JSON of A2A 1.0. */
@@ -27,89 +20,105 @@ export interface Said {
   readonly referenceTaskIds: readonly string[]
 }
 
+type Ask = (client: Client) => Promise<unknown>
+
+/** LangGraph repeats the whole answer with each token, so 5,000 tokens take 50 MB. */
+const TASK_STREAM_CHARS_MAX = 256 * 1024 * 1024
+const CUT = {
+  id: '',
+  isOfUser: false,
+  parts: [textPart('Its earlier messages cannot be read: they are too large, or the agent refuses them.')],
+}
+
 /** All methods reject with an `EndpointFault` if no answer came, and with another error if the agent has refused. */
 export class AgentClient {
-  readonly #client: Client
+  readonly #fetcher: Fetcher
+  readonly #via: AgentInterface
 
-  static async of(fetcher: Fetcher, { binding, version, tenant }: AgentInterface): Promise<AgentClient> {
-    // The client appends paths to the URL as a text, so the query must come later.
-    const [url = '', query] = fetcher.url.split(/\?(.*)/s)
-    const withQuery = (to: string): string => (query ? `${to}${to.includes('?') ? '&' : '?'}${query}` : to)
-    const fetchImpl: typeof fetch = (to, init = {}) => limited(fetcher, withQuery(String(to)), init)
-    const options = { fetchImpl, legacyCompat: { enabled: true } }
-    const factory = new ClientFactory({
-      transports: [new JsonRpcTransportFactory(options), new RestTransportFactory(options)],
-      clientConfig: { polling: true },
-    })
-    const supportedInterfaces = [{ url, protocolBinding: binding, protocolVersion: version, tenant }]
-    const card = AgentCard.fromJSON({ supportedInterfaces, capabilities: { streaming: true } })
-    return new AgentClient(await factory.createFromAgentCard(card))
-  }
-
-  private constructor(client: Client) {
-    this.#client = client
+  constructor(fetcher: Fetcher, via: AgentInterface) {
+    this.#fetcher = fetcher
+    this.#via = via
   }
 
   /** Sends a message once. Without a stream, it asks the agent not to wait for the end of the task, which some agents still do. */
   async *send(said: Said, asStream: boolean, signal: AbortSignal): AsyncGenerator<Update> {
     const message = Message.fromJSON({ ...said, messageId: randomUUID(), role: 'ROLE_USER' })
     const params = { message, tenant: '', configuration: undefined, metadata: undefined }
-    if (!asStream) {
-      const value = await this.#client.sendMessage(params, { signal })
-      return yield 'messageId' in value ? { $case: 'message', value } : { $case: 'task', value }
-    }
-    try {
-      for await (const { payload } of this.#client.sendMessageStream(params, { signal })) if (payload) yield payload
-    } catch (error) {
-      const [, bytes] = /^SSE .* exceeded the maximum allowed size of (\d+)/.exec(Object(error).message) ?? []
-      throw bytes === undefined ? error : tooMuch(Number(bytes))
+    const ask: Ask = (client) => (asStream ? client.sendMessageStream(params).next() : client.sendMessage(params))
+    for await (const update of this.#updates(ask, signal)) {
+      const isEcho =
+        asStream && update.kind === 'message' && update.message.isOfUser && update.message.id === message.messageId
+      if (!isEcho) yield update
     }
   }
 
-  /** Returns undefined if the agent does not know the task. */
-  get(id: string, signal: AbortSignal): Promise<Task | undefined> {
-    return unlessUnknown(this.#client.getTask({ id, tenant: '', historyLength: 1 }, { signal }))
+  /** Returns undefined if the agent does not know the task. The history can be long, so it is whole only once the work has stopped. */
+  async get(id: string, signal: AbortSignal): Promise<Task | undefined> {
+    const task = await this.#task((client) => client.getTask({ id, tenant: '', historyLength: 1 }), signal)
+    if (task === undefined || task.status.state === 'working' || task.history.length !== 1) return task
+    const whole = await this.#task((client) => client.getTask({ id, tenant: '' }), signal).catch((error: unknown) =>
+      error instanceof TooMuch || error instanceof AgentError
+        ? { ...task, history: [CUT, ...task.history] }
+        : Promise.reject(error),
+    )
+    return whole?.history.length ? whole : task
   }
 
   cancel(id: string, signal: AbortSignal): Promise<Task | undefined> {
-    return unlessUnknown(this.#client.cancelTask({ id, tenant: '', metadata: undefined }, { signal }))
+    return this.#task((client) => client.cancelTask({ id, tenant: '', metadata: undefined }), signal)
   }
-}
 
-const unlessUnknown = (task: Promise<Task>): Promise<Task | undefined> =>
-  task.catch((error: unknown) => (Object(error).name === 'TaskNotFoundError' ? undefined : Promise.reject(error)))
+  async tryAddress(signal: AbortSignal): Promise<string> {
+    const place = `${new URL(this.#fetcher.url).pathname} (A2A ${this.#via.version} over ${this.#via.binding})`
+    await this.get(randomUUID(), signal).catch((error: unknown) => {
+      if (!(error instanceof AgentError)) throw error
+      if (!error.isOfProtocol) throw new Error(`its card sends messages to ${place}, which answers: ${error.message}`)
+    })
+    return `the agent answers at ${place}`
+  }
 
-const asFault = (error: unknown): Error =>
-  error instanceof EndpointFault || error instanceof Refused
-    ? error
-    : new EndpointFault(`closed the connection: ${networkReason(error)}`)
+  async #task(ask: Ask, signal: AbortSignal): Promise<Task | undefined> {
+    try {
+      for await (const update of this.#updates(ask, signal))
+        if ('status' in update) return { artifacts: [], history: [], ...update, kind: 'task' }
+    } catch (error) {
+      if (error instanceof AgentError && error.isUnknownTask) return undefined
+      throw error
+    }
+    throw new AgentError('its answer is no task')
+  }
 
-/** The client would read an answer of any size, and as fast as it comes. */
-const limited = async (fetcher: Fetcher, url: string, init: RequestInit): Promise<Response> => {
-  const response = (
-    await sendOnce(fetcher, url, plainRequestOf(init)).catch((error: unknown) => Promise.reject(asFault(error)))
-  ).toResponse()
-  const reader = response.body?.getReader()
-  if (reader === undefined) return response
-  const pace = newPace()
-  let bytes = 0
-  const body = new ReadableStream<Uint8Array>({
-    pull: async (stream) => {
-      const { done, value } = await reader.read().catch((error: unknown) => Promise.reject(asFault(error)))
-      if (done) return stream.close()
-      bytes += value.length
-      if (bytes > MESSAGE_BYTES_MAX) {
-        await reader.cancel()
-        throw tooMuch()
-      }
-      const startMs = performance.now()
-      stream.enqueue(value)
-      // By then, the client has parsed the piece.
-      await nextTurn()
-      const pauseMs = pace(startMs)
-      if (pauseMs > 0) await pause(pauseMs)
-    },
-    cancel: () => reader.cancel(),
-  })
-  return new Response(body, response)
+  async *#updates(ask: Ask, signal: AbortSignal): AsyncGenerator<Update> {
+    const [url, init] = await this.#requestOf(ask)
+    const response = await sendOnce(this.#fetcher, url, plainRequestOf({ ...init, signal })).catch((error: unknown) =>
+      Promise.reject(asFault(error)),
+    )
+    const { binding, version } = this.#via
+    let charsMax = MESSAGE_BYTES_MAX
+    for await (const value of valuesIn(response, () => charsMax)) {
+      const update = updateIn(value, binding === 'HTTP+JSON' && version === '0.3')
+      if (update.taskId !== '') charsMax = TASK_STREAM_CHARS_MAX
+      yield update
+    }
+  }
+
+  /** Returns the request that the official client would send. */
+  #requestOf(ask: Ask): Promise<readonly [url: string, init: RequestInit]> {
+    // The client appends paths to the URL as a text, so the query must come later.
+    const [url = '', query] = this.#fetcher.url.split(/\?(.*)/s)
+    const withQuery = (to: string): string => (query ? `${to}${to.includes('?') ? '&' : '?'}${query}` : to)
+    const { binding, version, tenant } = this.#via
+    const supportedInterfaces = [{ url, protocolBinding: binding, protocolVersion: version, tenant }]
+    const card = AgentCard.fromJSON({ supportedInterfaces, capabilities: { streaming: true } })
+    return new Promise((resolve, reject) => {
+      // The client never gets an answer, and is then collected as garbage.
+      const fetchImpl: typeof fetch = (to, init = {}) => new Promise(() => resolve([withQuery(String(to)), init]))
+      const options = { fetchImpl, legacyCompat: { enabled: true } }
+      const transports = [new JsonRpcTransportFactory(options), new RestTransportFactory(options)]
+      new ClientFactory({ transports, clientConfig: { polling: true } })
+        .createFromAgentCard(card)
+        .then(ask)
+        .catch(reject)
+    })
+  }
 }

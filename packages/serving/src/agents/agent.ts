@@ -23,7 +23,14 @@ export const agentOf = (card: JsonObject): Agent => {
     via: usable.find(({ version }) => version === '1.0') ?? usable[0],
     streams: objectAt(card, 'capabilities').streaming === true,
     zyndKey: textIn(objectAt(card, 'x-zynd').publicKey),
+    dataSchema: dataSchemaOf(card),
   }
+}
+
+const dataSchemaOf = (card: JsonObject): JsonObject | undefined => {
+  const schema = objectAt(card, 'x-zynd', 'inputSchema')
+  // An agent without a schema of its own shows that of Zynd's envelope, which a caller need not fill.
+  return schema.title !== 'AgentPayload' && Object.keys(objectAt(schema, 'properties')).length > 0 ? schema : undefined
 }
 
 /**
@@ -61,9 +68,19 @@ const baseOf = ({ pathname }: URL): string => pathname.replace(/(?:\/\.well-know
 const isBelow = (path: string, base: string): boolean => `${path}/`.startsWith(`${base}/`)
 
 /** A2A has no schema for a skill, so all take the same arguments. */
-export const toolsOfAgent = ({ fields: { tools: skills, summary } }: ServerDescription['value']): readonly Tool[] => {
+export const toolsOfAgent = ({
+  fields: { tools: skills, summary },
+  agent,
+}: ServerDescription['value']): readonly Tool[] => {
   const only = { name: AGENT_TOOL.onlyName, description: textIn(summary) ?? 'Gives the agent a task.' }
-  const all = (skills?.length ? skills : [only]).map((skill) => ({ ...skill, inputSchema: AGENT_TOOL.inputSchema }))
+  const { properties } = AGENT_TOOL.inputSchema
+  // As a text, because its references would point elsewhere inside another schema.
+  const data = agent?.dataSchema && {
+    ...properties.data,
+    description: `Structured input, with this schema: ${JSON.stringify(agent.dataSchema)}`,
+  }
+  const inputSchema = { ...AGENT_TOOL.inputSchema, properties: { ...properties, ...(data && { data }) } }
+  const all = (skills?.length ? skills : [only]).map((skill) => ({ ...skill, inputSchema }))
   return fittingTools(all).tools ?? []
 }
 

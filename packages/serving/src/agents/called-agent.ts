@@ -45,6 +45,11 @@ export class CalledAgent {
     return this.#tasks.call(caller, values, wait, () => this.#newTask(trace))
   }
 
+  /** Asks for a task that cannot exist, at the address to which messages go. @throws Error */
+  async tryAddress(signal: AbortSignal): Promise<string> {
+    return (await this.#newTask(undefined).connect()).tryAddress(signal)
+  }
+
   /** All requests about a task belong to the trace of the call that began it. */
   #newTask(trace: Trace | undefined): TaskInit {
     const entry = this.#entry
@@ -60,7 +65,7 @@ export class CalledAgent {
         const url = endpointOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })
         const isOwn = new URL(url).origin === new URL(address).origin
         const { AgentClient } = await import('./agent-client.ts')
-        return AgentClient.of(
+        return new AgentClient(
           new Fetcher(
             url,
             isOwn

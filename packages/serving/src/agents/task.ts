@@ -1,16 +1,28 @@
 /**
- * One task of one caller, and the tasks that follow up on it. The agent keeps the state. Between two waits, the watcher keeps only the ids,
- * and no connection unless the agent has not yet named the task.
+ * One task of one caller, and the tasks that follow up on it. Its stream stays open between two waits, because the task that an agent
+ * stores says less: it can lack the question or the reason of a failure, and never tells which chunks belong together.
  */
-import type { Task } from '@a2a-js/sdk'
 import { EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
 import { fail, INSTANCE_GONE, isOpenTask, type JsonObject, lostTask } from '@rollcall/protocol'
-import { following, LOST_ANSWER, NotSent, Refused, TooMuch, Unreachable, untilAborted } from '@rollcall/upstream'
-import type { LruMap } from '@rollcall/utils'
+import {
+  following,
+  LOST_ANSWER,
+  MESSAGE_BYTES_MAX,
+  NotSent,
+  Refused,
+  TooMuch,
+  tooMuch,
+  Unreachable,
+  untilAborted,
+} from '@rollcall/upstream'
 import type { Agent } from '../types.ts'
-import type { AgentClient, Update } from './agent-client.ts'
+import type { AgentClient } from './agent-client.ts'
+import { AgentError } from './answers.ts'
+import { answerTo } from './questions.ts'
 import type { Mark, Report } from './report.ts'
-import { isSameStatus, Turn } from './turn.ts'
+import { IDLE_STREAMS, type Outcome, type TaskMemory } from './task-memory.ts'
+import { asksTheSame, Turn } from './turn.ts'
+import type { Task, Update } from './updates.ts'
 
 export interface Wait {
   /** Ends the wait, and not the task. */
@@ -35,40 +47,40 @@ const FAILING_MS_MAX = 2_000
 const REQUEST_MS_MAX = 3_600_000
 /** Time for an agent to name the task that is to be canceled. */
 const NAMING_MS = 2_000
+/** Silence after which a stream is checked, because it can hang, or stay open after the answer. */
+const QUIET_MS = 10_000
 const BUSY = fail(
   'validation_failed',
   'the task is still running, so the message was not sent; wait for it, or cancel it',
 )
 
-const TOLD: Report['content'] = [{ type: 'text', text: 'Its result was returned by an earlier call.' }]
 const SILENT: Report = {
   state: 'working',
   content: [],
   remark: 'That is only a guess: the agent has not answered during this wait.',
 }
+const LEFT_OPEN = 'The agent fell silent without ending its answer, which may therefore be incomplete.'
 const UNSEEN = 'Your message was not sent, because you had not seen this yet.'
-
-/** The outcomes that an agent cannot be asked for again: a plain message, or an error before the task had an id. */
-export type Outcomes = LruMap<AgentTask, Report | Error>
 
 export class AgentTask {
   /** Its end has been told to the caller. */
   isOver = false
   readonly #init: TaskInit
-  readonly #kept: Outcomes
+  readonly #memory: TaskMemory
   readonly #waiters = new Set<Waiter>()
   #turn = new Turn()
   /** The request with the latest message, while it is open. */
   #request: { readonly ending: AbortController; readonly isStream: boolean } | undefined
   #progress = ''
-  /** Its outcome is one of `#kept`, unless that had no room for it. */
+  #heardMs = 0
+  /** The agent cannot be asked for its outcome again: it was a plain message, or an error. */
   #hasOwnEnd = false
   /** The last question that the caller was shown. */
   #shown: Mark | undefined
 
-  constructor(init: TaskInit, kept: Outcomes) {
+  constructor(init: TaskInit, memory: TaskMemory) {
     this.#init = init
-    this.#kept = kept
+    this.#memory = memory
   }
 
   get isNamed(): boolean {
@@ -92,18 +104,28 @@ export class AgentTask {
   async reply(parts: readonly JsonObject[], wait: Wait): Promise<Report | undefined> {
     const before = this.#turn
     if (this.isOver) return this.#send(parts, new Turn('', before.contextId), wait, before.taskId)
-    if (this.#hasOwnEnd) return this.wait(wait).then((report) => report && { ...report, remark: UNSEEN })
+    if (this.#hasOwnEnd || this.#memory.unseen.peek(this))
+      return this.wait(wait).then((report) => report && { ...report, remark: UNSEEN })
     if (this.hasRequest || !this.isNamed) throw new Refused(BUSY)
     // Read first: Zynd's SDKs start a new task for an id that they have forgotten.
     const task = await this.#read(wait.signal).catch((error: unknown) => {
       if (error instanceof Unreachable || error instanceof Refused) return orGone(error)
+      // Some agents cannot be asked for a task at all.
+      if (error instanceof AgentError && this.#shown && this.#init.agent.zyndKey === undefined) return undefined
       throw new NotSent(`does not tell the state of the task: ${reasonOf(error)}`)
     })
-    const report = this.#turn === before ? before.take({ $case: 'task', value: task }) : undefined
+    if (this.#turn !== before) throw new Refused(BUSY)
+    const [report, shown] = [task && before.take(task), this.#shown]
     before.forget()
-    if (report?.mark === undefined) throw new Refused(BUSY)
-    if (this.#shown !== undefined && isSameStatus(this.#shown, report.mark) !== false)
-      return this.#send(parts, new Turn(before.taskId, before.contextId, report.mark), wait)
+    // Only an answer ends a question, so a stored task that still works is behind its stream.
+    const isBehind = report === undefined && shown?.state === 'input_required'
+    if (shown !== undefined && (task === undefined || isBehind || asksTheSame(shown, report?.mark)))
+      return this.#send(
+        answerTo(shown.questions, parts),
+        new Turn(before.taskId, before.contextId, report?.mark ?? shown),
+        wait,
+      )
+    if (report === undefined) throw new Refused(BUSY)
     return { ...this.#told(report), remark: UNSEEN }
   }
 
@@ -115,9 +137,12 @@ export class AgentTask {
         seen.outcome ??= outcome
         ending.abort()
       }
-      const waiter = { ...wait, end, hasHeard: false }
+      const waiter = { ...wait, end, hasHeard: this.#request?.isStream === true && this.#turn.isTaken }
       this.#waiters.add(waiter)
-      if (this.#hasOwnEnd) end(this.#kept.get(this) ?? new Refused(lostTask('its result is no longer kept')))
+      this.#memory.idle.delete(this)
+      const known = this.#knownOutcome()
+      if (known !== undefined) end(known)
+      else if (this.#progress !== '') wait.onProgress(this.#progress)
       await this.#poll(ending.signal).catch((error: Error) => ending.signal.aborted || end(error))
       this.#waiters.delete(waiter)
       this.#rest()
@@ -140,10 +165,11 @@ export class AgentTask {
       this.#end({ state: 'canceled', content: [{ type: 'text', text }] }, true)
     }
     if (this.#hasOwnEnd) return this.wait(wait)
+    this.#memory.unseen.delete(this)
     const turn = this.#turn
     const [canceled] = await Promise.allSettled([this.#init.connect().then((one) => one.cancel(turn.taskId, signal))])
     const task = ('value' in canceled && canceled.value) || (await this.#read(signal).catch(orGone))
-    const report = turn.take({ $case: 'task', value: task })
+    const report = turn.take(task)
     if (report !== undefined && !isOpenTask(report.state)) {
       this.#end(report, false)
       return this.#told(report)
@@ -156,6 +182,24 @@ export class AgentTask {
   close(): void {
     this.#request?.ending.abort()
     this.#request = undefined
+    this.#memory.idle.delete(this)
+  }
+
+  /** From now on, it relies on what the agent stores. */
+  release(): void {
+    this.close()
+    this.#turn.forget()
+    this.#progress = ''
+  }
+
+  /** A question that the caller has seen is read again, because the task may have gone on, as after an authorization. */
+  #knownOutcome(): Outcome | undefined {
+    const { unseen, seen } = this.#memory
+    const kept = unseen.get(this) ?? (this.isOver ? seen.get(this) : undefined)
+    if (kept !== undefined || !this.#hasOwnEnd) return kept
+    return new Refused(
+      lostTask(this.isOver ? 'its result was returned by an earlier call' : 'its result is no longer kept'),
+    )
   }
 
   #send(parts: readonly JsonObject[], turn: Turn, wait: Wait, earlier = ''): Promise<Report | undefined> {
@@ -165,14 +209,15 @@ export class AgentTask {
     const request = { ending: new AbortController(), isStream: streams && (taskId === '' || zyndKey === undefined) }
     const { signal } = request.ending
     ;[this.#turn, this.#request, this.#progress, this.#hasOwnEnd, this.isOver] = [turn, request, '', false, false]
-    this.#kept.delete(this)
+    for (const kept of [this.#memory.unseen, this.#memory.seen]) kept.delete(this)
     const said = { parts, taskId, contextId, referenceTaskIds: earlier === '' ? [] : [earlier] }
     const follow = async (): Promise<void> => {
       for await (const update of (await this.#init.connect()).send(said, request.isStream, signal)) {
         if (!signal.aborted) this.#take(update)
         if (signal.aborted) return
       }
-      if (turn.taskId === '') throw new EndpointFault(LOST_ANSWER)
+      if (turn.endsWithMessage) await this.#endWithMessage(turn, signal)
+      else if (turn.taskId === '') throw new EndpointFault(LOST_ANSWER)
     }
     const timer = setTimeout(() => this.#onBreak(new EndpointFault('did not answer within an hour')), REQUEST_MS_MAX)
     timer.unref()
@@ -180,25 +225,40 @@ export class AgentTask {
       .catch((error: unknown) => signal.aborted || this.#onBreak(error))
       .finally(() => {
         clearTimeout(timer)
-        if (this.#request === request) this.close()
+        if (this.#request !== request) return
+        this.close()
+        this.#rest()
       })
-    return this.wait(wait).then((report) => {
-      // Most answers come at once, and keeping them all would push out those that nobody has fetched yet.
-      if (report !== undefined && this.#hasOwnEnd) this.#kept.set(this, { state: report.state, content: TOLD })
-      return report
-    })
+    return this.wait(wait)
+  }
+
+  /** "On it" is no answer if the task has failed afterwards. But some agents answer with a message, and never end their task. */
+  async #endWithMessage(turn: Turn, signal: AbortSignal): Promise<void> {
+    const task = turn.hasStatus ? await this.#read(signal).catch(() => undefined) : undefined
+    if (signal.aborted) return
+    if (task !== undefined && task.status.state !== 'working' && !turn.isStale(task.status)) return this.#take(task)
+    this.#end({ ...turn.complete(), ...(task && { caution: LEFT_OPEN }) }, true)
   }
 
   #told(report: Report): Report {
     this.isOver = !isOpenTask(report.state)
     this.#shown = this.isOver ? undefined : report.mark
+    this.#memory.markSeen(this, report)
     return report
   }
 
   /** The request with the message has failed. If the agent has the message all the same, the waits ask for its task instead. */
   #onBreak(error: unknown): void {
     const turn = this.#turn
-    if (turn.isTaken && turn.taskId !== '') return this.close()
+    if (turn.isTaken && error instanceof AgentError) return this.#end(turn.fail(error.message), !this.isNamed)
+    if (turn.endsWithMessage && !turn.hasStatus && !(error instanceof TooMuch))
+      return this.#end({ ...turn.complete(), caution: LEFT_OPEN }, true)
+    if (turn.isTaken && turn.taskId !== '') {
+      this.close()
+      return this.#rest()
+    }
+    if (turn.taskId === '' && turn.chars > 0 && !(error instanceof TooMuch))
+      return this.#end(turn.fail(`The answer is incomplete, or is not A2A: ${reasonOf(error)}.`), true)
     turn.reopen()
     const refusal = fail(
       'agent_error',
@@ -214,27 +274,31 @@ export class AgentTask {
     const turn = this.#turn
     const report = turn.take(update)
     for (const waiter of this.#waiters) waiter.hasHeard = true
-    if (report !== undefined) return this.#end(report, turn.hasMessage || turn.taskId === '')
+    this.#heardMs = performance.now()
+    const seen = this.#memory.seen.peek(this)
+    // The stream may have said more about this question than the stored task.
+    if (report !== undefined)
+      return this.#end(seen && asksTheSame(this.#shown, report.mark) ? seen : report, turn.taskId === '')
+    if (turn.chars > MESSAGE_BYTES_MAX) throw tooMuch()
     const { progress } = turn
     if (progress !== '' && progress !== this.#progress) for (const { onProgress } of this.#waiters) onProgress(progress)
     this.#progress = progress
     this.#rest()
   }
 
-  #end(outcome: Report | Error, isOwn: boolean): void {
+  #end(outcome: Outcome, isOwn: boolean): void {
     this.#hasOwnEnd = isOwn
-    if (isOwn) this.#kept.set(this, outcome)
-    this.close()
-    this.#turn.forget()
+    if (isOwn || !(outcome instanceof Error)) this.#memory.unseen.set(this, outcome)
+    this.release()
     for (const { end } of this.#waiters) end(outcome)
   }
 
-  /** Once nobody waits, closes the request and drops what the agent can tell again. */
+  /** Once nobody waits, it keeps only a stream of moderate size, or a request whose task cannot be asked for. */
   #rest(): void {
-    if (this.#waiters.size > 0) return
-    if (this.#turn.isTaken && this.#turn.taskId !== '') this.close()
-    this.#turn.forget()
-    this.#progress = ''
+    if (this.#waiters.size > 0 || (this.hasRequest && !(this.#turn.isTaken && this.isNamed))) return
+    const isSmall = this.#turn.chars <= IDLE_STREAMS.charsMax
+    if (isSmall && (this.#request?.isStream || this.#turn.endsWithMessage)) this.#memory.idle.set(this, true)
+    else this.release()
   }
 
   /** Asks for the state whenever no stream tells it. Runs until the signal aborts. @throws Error */
@@ -243,8 +307,10 @@ export class AgentTask {
     for (let ms = POLL_MS.first; !signal.aborted; ms = Math.min(2 * ms, POLL_MS.max)) {
       const turn = this.#turn
       try {
-        const task = turn.taskId === '' || this.#request?.isStream ? undefined : await this.#read(signal)
-        if (task !== undefined && turn === this.#turn && !signal.aborted) this.#take({ $case: 'task', value: task })
+        if (this.#request?.isStream && turn.isTaken) await this.#checkStream(signal)
+        const task =
+          turn.taskId === '' || this.#request?.isStream || signal.aborted ? undefined : await this.#read(signal)
+        if (task !== undefined && turn === this.#turn && !signal.aborted) this.#take(task)
         untilMs = undefined
       } catch (error) {
         if (error instanceof Refused || error instanceof TooMuch) throw error
@@ -257,6 +323,21 @@ export class AgentTask {
       }
       await pause(systemClock, ms, signal)
     }
+  }
+
+  /** Closes a stream that stays silent although the agent has finished, or is gone. */
+  async #checkStream(signal: AbortSignal): Promise<void> {
+    if (performance.now() - this.#heardMs < QUIET_MS) return
+    const [turn, checkedMs] = [this.#turn, performance.now()]
+    this.#heardMs = checkedMs
+    const [read] = await Promise.allSettled([this.isNamed ? this.#read(signal) : undefined])
+    const status = 'value' in read ? read.value?.status : undefined
+    // The last events may be on their way.
+    await pause(systemClock, POLL_MS.max, signal)
+    if (signal.aborted || this.#heardMs !== checkedMs) return
+    const hasStopped = status !== undefined && status.state !== 'working' && !turn.isStale(status)
+    if (status === undefined && turn.endsWithMessage) this.#end({ ...turn.complete(), caution: LEFT_OPEN }, true)
+    else if (hasStopped || ('reason' in read && read.reason instanceof Unreachable)) this.close()
   }
 
   /** @throws Refused if the task is lost, or another Error. */

@@ -13,16 +13,15 @@ import {
   UNKNOWN_TASK,
 } from '@rollcall/protocol'
 import { following, Refused } from '@rollcall/upstream'
-import { LruMap } from '@rollcall/utils'
 import { type Report, resultOf } from './report.ts'
-import { AgentTask, type Outcomes, type TaskInit, type Wait } from './task.ts'
+import { AgentTask, type TaskInit, type Wait } from './task.ts'
+import { TaskMemory } from './task-memory.ts'
 
 const LIMITS = { tasks: 10_000, tasksOfCaller: 5_000, requests: 2_000, requestsOfCaller: 1_000 }
 /** An open task that nobody has asked for in this time can make room for another. */
 const IDLE_MS = 3_600_000
 const CANCEL_MS = 10_000
 const WORKING: Report = { state: 'working', content: [] }
-const KEPT_CHARS_MAX = 16 * 1024 * 1024
 
 interface Entry {
   readonly caller: string
@@ -35,7 +34,7 @@ export class AgentTasks {
   readonly #clock: Clock
   /** By handle, in the order of their last use. */
   readonly #entries = new Map<string, Entry>()
-  readonly #kept: Outcomes = new LruMap(KEPT_CHARS_MAX, { sizeOf: (outcome) => 1_024 + JSON.stringify(outcome).length })
+  readonly #memory = new TaskMemory()
 
   constructor(instance: EntityId, clock: Clock) {
     this.#instance = instance
@@ -76,7 +75,7 @@ export class AgentTasks {
     this.#makeRoom(caller)
     const [handle, task] = [
       formatHandle(this.#instance, randomBytes(10).toString('hex')),
-      new AgentTask(init, this.#kept),
+      new AgentTask(init, this.#memory),
     ]
     this.#note(handle, caller, task)
     // Without the handle, nobody could get the result.
@@ -119,7 +118,7 @@ export class AgentTasks {
   /** Each request that an agent leaves open holds a connection. @throws Refused */
   #limitRequests(caller: string): void {
     if (this.#entries.size < LIMITS.requestsOfCaller) return
-    const open = [...this.#entries.values()].filter(({ task }) => task.hasRequest)
+    const open = [...this.#entries.values()].filter(({ task }) => task.hasRequest && !this.#memory.idle.peek(task))
     if (open.filter((one) => one.caller === caller).length >= LIMITS.requestsOfCaller)
       throw full(`this caller has ${LIMITS.requestsOfCaller} messages that the agent has not answered`)
     if (open.length >= LIMITS.requests) throw full(`the agent has not answered ${LIMITS.requests} messages`)

@@ -1,25 +1,36 @@
-/** Collects what an agent says between one message and its next question, or the end of the task. */
-import type { Message, Part, Task, TaskStatus } from '@a2a-js/sdk'
-import type { Update } from './agent-client.ts'
-import { contentOf, contentOfArtifact, type Mark, type Report, stateOf, textOf } from './report.ts'
+/** Follows a task between one message and the agent's next question, or the end of the task. */
+import { createHash } from 'node:crypto'
+import { type Part, textPart, wordsOf } from './parts.ts'
+import { addWithoutRepeats, passagesOf } from './passages.ts'
+import { questionsIn } from './questions.ts'
+import type { Mark, Report } from './report.ts'
+import { Transcript } from './transcript.ts'
+import type { Message, Status, Task, Update } from './updates.ts'
 
-const ROLE_AGENT = 2
+const hashOf = (text: string): string => text && createHash('sha256').update(text).digest('base64')
 
-const markOf = (status: TaskStatus | undefined): Mark => ({
-  state: stateOf(status),
-  messageId: status?.message?.messageId ?? '',
-  timestamp: status?.timestamp ?? '',
+const markOf = ({ state, timestamp, message: { id, parts } }: Status, { lastMade }: Transcript): Mark => ({
+  state,
+  timestamp,
+  messageId: id,
+  wordsHash: hashOf(parts.map(({ block }) => JSON.stringify(block)).join()),
+  madeHash: hashOf(lastMade),
+  questions: state === 'input_required' ? questionsIn(parts) : [],
 })
 
-/**
- * Returns undefined if the agent gives no way to tell. A2A's SDK for Python takes the message out of a status once it is answered, and
- * keeps the time.
- */
-export const isSameStatus = (earlier: Mark, later: Mark): boolean | undefined => {
-  if (earlier.state !== later.state) return false
-  if (later.messageId !== '') return later.messageId === earlier.messageId
-  return earlier.messageId + earlier.timestamp === '' ? undefined : later.timestamp === earlier.timestamp
+/** A2A's SDK for Python takes the message out of a status once it is answered, and keeps the time. */
+const isSameStatus = (earlier: Mark, { state, timestamp, message }: Status): boolean => {
+  if (earlier.state !== state) return false
+  if (message.id !== '') return message.id === earlier.messageId
+  return earlier.messageId + earlier.timestamp !== '' && timestamp === earlier.timestamp
 }
+
+/** Returns true if the later status has nothing new for the caller. Some agents give a status another time or id each time that it is read. */
+export const asksTheSame = (earlier: Mark | undefined, later: Mark | undefined): boolean =>
+  later !== undefined &&
+  earlier?.state === later.state &&
+  ((['', earlier.wordsHash].includes(later.wordsHash) && ['', earlier.madeHash].includes(later.madeHash)) ||
+    (later.messageId !== '' && later.messageId === earlier.messageId))
 
 export class Turn {
   /** Both are empty until the agent has named them. */
@@ -27,13 +38,18 @@ export class Turn {
   contextId: string
   /** The agent has shown that it has the message. */
   isTaken = false
-  /** The agent has answered with a message, so its task does not tell the result. */
-  hasMessage = false
+  /** The agent has told the state of a task, so a plain message need not be its last word. */
+  hasStatus = false
+  /** The latest words of the agent about its work. */
+  progress = ''
   /** The question that this turn answers. An agent goes on showing it until it has something new to say. */
   #answered: Mark | undefined
-  #artifacts = new Map<string, Part[]>()
-  /** Some agents give their answer in a last status, and end with an empty one. */
-  #lastSaid: Message | undefined
+  #transcript = new Transcript()
+  /** The plain messages that no other event has followed. They are the answer if the stream ends with them. */
+  #messages: (readonly Part[])[] = []
+  #messageChars = 0
+  /** Each poll shows the latest status again. */
+  #lastSaid = ''
 
   constructor(taskId = '', contextId = '', answered?: Mark) {
     this.taskId = taskId
@@ -41,28 +57,61 @@ export class Turn {
     this.#answered = answered
   }
 
-  /** The latest words of the agent about its work. */
-  get progress(): string {
-    return textOf(this.#lastSaid)
+  get chars(): number {
+    return this.#transcript.chars + this.#messageChars
+  }
+
+  get endsWithMessage(): boolean {
+    return this.#messages.length > 0
   }
 
   /** Returns undefined while the agent works. */
   take(update: Update): Report | undefined {
-    const { value } = update
-    this.contextId = value.contextId || this.contextId
-    if (update.$case === 'task') return this.#takeTask(update.value)
-    this.taskId ||= update.value.taskId
-    if (update.$case === 'statusUpdate') return this.#takeStatus(update.value.status)
+    this.contextId = update.contextId || this.contextId
+    // An agent can answer in a new task.
+    this.taskId = update.kind === 'task' && !this.isTaken ? update.taskId || this.taskId : this.taskId || update.taskId
+    if (update.kind === 'unknown') return void this.#say([update.part])
+    if ('status' in update && this.isStale(update.status)) return undefined
     this.isTaken = true
-    if (update.$case === 'message') {
-      this.hasMessage = true
-      return { state: 'completed', content: [...this.#made(), ...contentOf(update.value.parts)] }
+    if (update.kind === 'message') {
+      this.#messages.push(update.message.parts)
+      this.#messageChars += JSON.stringify(update.message).length / 2
+      return undefined
     }
-    const { artifact: { artifactId = '', parts = [] } = {}, append } = update.value
-    const before = append ? this.#artifacts.get(artifactId) : undefined
-    if (before === undefined) this.#artifacts.set(artifactId, [...parts])
-    else for (const part of parts) before.push(part)
+    this.#sayMessages()
+    if (update.kind === 'artifact') return void this.#transcript.make(update.artifact, update.appends)
+    if (update.kind === 'task') this.#takeTask(update)
+    this.hasStatus = true
+    const { state, message } = update.status
+    if (state !== 'working')
+      return { state, mark: markOf(update.status, this.#transcript), ...this.#transcript.answer(message.parts) }
+    const said = message.id + message.parts.map(wordsOf).join()
+    if (!message.isOfUser && (update.kind === 'status' || said !== this.#lastSaid)) this.#say(message.parts)
+    this.#lastSaid = said
+    // The agent has moved on, so the same question would now be a new one.
+    if (update.kind === 'status') this.#answered = undefined
     return undefined
+  }
+
+  isStale(status: Status): boolean {
+    return this.#answered !== undefined && isSameStatus(this.#answered, status)
+  }
+
+  /** Ends the turn with the messages that the agent has sent last. */
+  complete(): Report {
+    const parts: Part[] = []
+    for (const message of this.#messages)
+      addWithoutRepeats(
+        parts,
+        message.filter(({ aside }) => aside !== 'thought'),
+      )
+    return { state: 'completed', ...this.#transcript.answer(this.#messages.length > 1 ? passagesOf(parts) : parts) }
+  }
+
+  /** Ends the turn with all that has arrived, and the reason. */
+  fail(reason: string): Report {
+    this.#sayMessages()
+    return { state: 'failed', ...this.#transcript.answer([textPart(reason)]) }
   }
 
   /** The message has probably not arrived, so the question is open again. */
@@ -70,37 +119,30 @@ export class Turn {
     this.#answered = undefined
   }
 
-  /** While nobody waits, the agent keeps all this. */
+  /** Drops what it has collected. A later poll gets as much of it as the agent stores. */
   forget(): void {
-    this.#artifacts = new Map()
-    this.#lastSaid = undefined
+    this.#transcript = new Transcript()
+    ;[this.#messages, this.#messageChars, this.#lastSaid, this.progress] = [[], 0, '', '']
   }
 
-  #takeTask({ id, status, artifacts, history }: Task): Report | undefined {
-    this.taskId ||= id
-    this.#artifacts = new Map(artifacts.map(({ artifactId, parts }, at) => [artifactId || `${at}`, parts]))
-    const last = history.at(-1)
-    if (stateOf(status) === 'completed' && last?.role === ROLE_AGENT) this.#lastSaid = last
-    return this.#takeStatus(status)
+  #takeTask({ status, artifacts, history }: Task): void {
+    this.#transcript.restore(artifacts)
+    if (status.state === 'working') return
+    const isEarlier = ({ isOfUser, id }: Message): boolean =>
+      isOfUser || (id !== '' && id === this.#answered?.messageId)
+    const own = history
+      .slice(history.findLastIndex(isEarlier) + 1)
+      .filter(({ id }) => id === '' || id !== status.message.id)
+    this.#transcript.recall(own.map(({ parts }) => parts))
   }
 
-  #takeStatus(status: TaskStatus | undefined): Report | undefined {
-    const mark = markOf(status)
-    if (this.#answered !== undefined && isSameStatus(this.#answered, mark)) return undefined
-    this.isTaken = true
-    const { state } = mark
-    if (state === 'working') {
-      this.#lastSaid = status?.message ?? this.#lastSaid
-      return undefined
-    }
-    const made = this.#made()
-    const said = status?.message ?? (state === 'completed' && made.length === 0 ? this.#lastSaid : undefined)
-    const isRepeated = ({ text }: Report['content'][number]): boolean =>
-      text !== undefined && made.some((block) => block.text === text)
-    return { state, mark, content: [...made, ...contentOf(said?.parts).filter((block) => !isRepeated(block))] }
+  #sayMessages(): void {
+    for (const parts of this.#messages.splice(0)) this.#say(parts)
+    this.#messageChars = 0
   }
 
-  #made(): Report['content'] {
-    return [...this.#artifacts.values()].flatMap(contentOfArtifact)
+  #say(parts: readonly Part[]): void {
+    this.#transcript.say(parts)
+    this.progress = parts.map(wordsOf).filter(Boolean).join('\n') || this.progress
   }
 }

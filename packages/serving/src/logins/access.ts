@@ -51,7 +51,10 @@ export class Access implements Identity {
 
   /** Returns why no request may be sent. */
   get refusal(): Failure | undefined {
-    return this.logins.kind === undefined || this.credential ? undefined : this.logins.missing(this.#caller.caller)
+    const { kind, target } = this.logins
+    return kind === undefined || target.oauth?.isOptional || this.credential
+      ? undefined
+      : this.logins.missing(this.#caller.caller)
   }
 
   /** Differs if a session that has begun with the other access must end. */
@@ -88,6 +91,8 @@ export class Access implements Identity {
   async onAnswer(response: ResponseHead, sent: HeaderMap, isRepeat: boolean): Promise<boolean> {
     const { status, ok } = response
     const { credential, logins } = this
+    if (credential === undefined && status === 401 && logins.target.oauth?.isOptional)
+      throw new Refused({ ...logins.missing(this.#caller.caller), details: WAS_SENT })
     if (credential === undefined) return false
     if (ok) this.onVerdict(credential, false)
     if (!asksForLogin(status)) return false

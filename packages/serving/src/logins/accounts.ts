@@ -64,8 +64,15 @@ export class Accounts {
   }
 
   async logIn(request: LoginRequest): Promise<Result<JsonObject>> {
+    return (
+      this.connecting?.answer(request, this.isMember(request)) ??
+      fail('feature_unavailable', 'its watcher keeps no logins')
+    )
+  }
+
+  get connecting(): Connecting | undefined {
     const { store, logins, onReaderChange } = this.#init
-    if (store === undefined) return fail('feature_unavailable', 'its watcher keeps no logins')
+    if (store === undefined) return undefined
     this.#connecting ??= new Connecting({
       ...this.#init,
       store,
@@ -74,7 +81,7 @@ export class Accounts {
         if (saved.isOfMember) onReaderChange()
       },
     })
-    return this.#connecting.answer(request, this.isMember(request))
+    return this.#connecting
   }
 
   #tell({ isShared, caller }: Saved, event: SessionEvent): readonly Session[] {

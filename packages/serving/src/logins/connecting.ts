@@ -15,7 +15,8 @@ import { hideSecrets } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
 import { hasCallerSecret } from './caller-values.ts'
 import type { Saved } from './credential.ts'
-import type { Begun, Client } from './oauth.ts'
+import type { Begun, Client, Provider } from './oauth.ts'
+import { keyIn } from './pasted-key.ts'
 import type { ServerLogins } from './server-logins.ts'
 import type { LoginStore } from './store.ts'
 
@@ -70,8 +71,10 @@ export class Connecting {
         'validation_failed',
         kind === 'key' ? 'it needs a key, and none was given' : 'it takes no key, but a login by OAuth',
       )
-    if (request.step === 'key')
-      return this.#keyProblem(request.key) ?? this.#save(request, isOfMember, { key: request.key })
+    if (request.step === 'key') {
+      const key = keyIn(request.key, logins.target.forCallers)
+      return this.#keyProblem(key) ?? this.#save(request, isOfMember, { key })
+    }
     try {
       if (request.step === 'begin') return await this.#begin(request.caller, request.redirectUri)
       return request.step === 'finish' ? await this.#finish(request, isOfMember) : NOT_BEGUN
@@ -119,29 +122,39 @@ export class Connecting {
     const { instance, logins, clock } = this.#init
     const { server } = logins.hashes
     const state = `${instance.slice(-32)}.${randomBytes(32).toString('base64url')}`
+    const { findProvider } = await import('./oauth.ts')
+    const begun = await this.prepare(await findProvider(logins.server), caller, redirectUri, state)
+    this.#attempts.set(caller, { state, begun, server, atMs: clock.monotonicMs() })
+    return ok({ authorization_url: begun.url })
+  }
+
+  /** Returns the terms of a login, with the client of earlier ones if that still works. @throws OAuthFault */
+  async prepare(provider: Provider, caller: string, redirectUri: string, state: string): Promise<Begun> {
+    const { logins, clock } = this.#init
     const held = logins.usableFor(caller)
     // More rights are asked for on top of those that the person has already given.
     const scope = held?.wantedScope && `${held.saved.grant?.scope ?? ''} ${held.wantedScope}`
     const client = this.#knownClient(caller, redirectUri)
     const { beginOAuth } = await import('./oauth.ts')
-    const begun = await beginOAuth(logins.server, { state, redirectUri, scope, client })
-    const atMs = clock.monotonicMs()
+    const begun = await beginOAuth(logins.server, provider, { state, redirectUri, scope, client })
     if (begun.client !== client && logins.target.oauth?.client === undefined)
-      this.#registered = { client: begun.client, redirectUri, atMs }
-    this.#attempts.set(caller, { state, begun, server, atMs })
-    return ok({ authorization_url: begun.url })
+      this.#registered = { client: begun.client, redirectUri, atMs: clock.monotonicMs() }
+    return begun
   }
 
   /**
    * A provider that has forgotten a client tells that only to the browser. So whoever begins again without having finished gets a new
-   * one. The library also registers anew if the provider is another one.
+   * one.
    */
   #knownClient(caller: string, redirectUri: string): Client | undefined {
     const { logins, clock } = this.#init
     const isRecent = clock.monotonicMs() - (this.#registered?.atMs ?? Number.NEGATIVE_INFINITY) < REGISTER_GAP_MS
     if (this.#attempts.get(caller) !== undefined && !isRecent) return undefined
     const grants = logins.all.flatMap(({ saved }) => saved.grant ?? []).sort((a, b) => b.issuedAtMs - a.issuedAtMs)
-    const { client } = [this.#registered, ...grants].find((one) => one?.redirectUri === redirectUri) ?? {}
+    const { client } =
+      [this.#registered, ...grants].find(
+        (one) => one?.redirectUri === redirectUri && !logins.isForgotten(one.client.client_id),
+      ) ?? {}
     const endMs = 1_000 * (client?.client_secret_expires_at || Number.POSITIVE_INFINITY)
     return endMs > clock.wallMs() ? client : undefined
   }

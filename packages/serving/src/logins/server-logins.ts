@@ -2,6 +2,7 @@
 import { type Clock, reasonOf } from '@rollcall/client'
 import { type Failure, fail, type LoginKind, type LoginState } from '@rollcall/protocol'
 import { below, hideSecrets, Refused } from '@rollcall/upstream'
+import { LruMap } from '@rollcall/utils'
 import type { ServedTarget } from '../types.ts'
 import type { Credential, Saved } from './credential.ts'
 import type { Grant, Server } from './oauth.ts'
@@ -23,6 +24,13 @@ const AHEAD_MS = 30_000
 /** The time of the last call is saved no more often, because that takes a write to the disk. */
 const USE_MS = 3_600_000
 
+/** After any other refusal the login is kept, because its cause may be a wrong secret of the client, or a firewall. */
+const FINAL_CODES: readonly string[] = ['invalid_grant', 'invalid_scope', 'bad_refresh_token', 'invalid_refresh_token']
+const CLIENT_CODES: readonly string[] = ['invalid_client', 'unauthorized_client']
+const FORGOTTEN_MAX = 100
+const NO_REFRESH_TOKEN =
+  "its provider gave no refresh token. The service's team may get one with offline_access in scopes"
+
 const hashes = new WeakMap<ServedTarget, Pick<Saved, 'service' | 'server'>>()
 
 const hashesOf = (target: ServedTarget): Pick<Saved, 'service' | 'server'> => {
@@ -37,6 +45,7 @@ const hashesOf = (target: ServedTarget): Pick<Saved, 'service' | 'server'> => {
 
 export class ServerLogins {
   readonly #init: ServerLoginsInit
+  readonly #forgottenClients = new LruMap<string, true>(FORGOTTEN_MAX)
 
   constructor(init: ServerLoginsInit) {
     this.#init = init
@@ -84,9 +93,19 @@ export class ServerLogins {
 
   /** Returns the credential with which the tools are read: the newest of a member of the team, and one that works if there is any. */
   reader(): Credential | undefined {
+    return this.readers()[0]
+  }
+
+  /** Returns those of all members of the team, the best first. */
+  readers(): readonly Credential[] {
     return this.all
       .filter((one) => one.saved.isOfMember && this.stateOf(one) !== 'outdated')
-      .sort((a, b) => Number(a.isRefused) - Number(b.isRefused) || b.saved.connectedAtMs - a.saved.connectedAtMs)[0]
+      .sort((a, b) => Number(a.isRefused) - Number(b.isRefused) || b.saved.connectedAtMs - a.saved.connectedAtMs)
+  }
+
+  /** Returns true if the provider no longer knows a client that has registered itself. */
+  isForgotten(clientId: string): boolean {
+    return this.#forgottenClients.peek(clientId) === true
   }
 
   /** Says why a caller has no usable credential. The node adds the link. */
@@ -140,9 +159,12 @@ export class ServerLogins {
     try {
       await credential.renewal
     } catch (error) {
-      // A provider that is down does not stop a token that is still valid.
-      const isOutage = error instanceof Refused && error.failure.code === 'agent_offline'
-      if (!isOutage || accessToken === refused || expiresAtMs <= this.#init.clock.wallMs()) throw error
+      // A renewal that may succeed later does not stop a token that is still valid.
+      const isKept = this.heldFor(credential.saved.caller) === credential
+      if (isKept && accessToken !== refused && expiresAtMs > this.#init.clock.wallMs()) return accessToken
+      if (isKept && error instanceof Refused && error.failure.code === 'login_required')
+        this.setRefused(credential, true)
+      throw error
     }
     return (credential.saved.grant as Grant).accessToken
   }
@@ -151,14 +173,19 @@ export class ServerLogins {
     const { store, clock, onReaderChange } = this.#init
     const { OAuthFault, renewOAuth } = await import('./oauth.ts')
     try {
-      if (grant.refreshToken === undefined) throw new OAuthFault('its provider gave no refresh token', true)
+      if (grant.refreshToken === undefined) throw new OAuthFault(NO_REFRESH_TOKEN, 'invalid_grant')
       const renewed = await renewOAuth(this.server, grant, clock.wallMs())
       credential.formerToken = grant.accessToken
       await store?.update(credential, { grant: renewed })
     } catch (error) {
       const reason = hideSecrets(reasonOf(error), credential.secrets)
-      if (!(error instanceof OAuthFault && error.isFinal))
-        throw new Refused(fail('agent_offline', `the login cannot be renewed now: ${reason}`))
+      const refusal = error instanceof OAuthFault ? error.refusal : undefined
+      if (refusal === undefined) throw new Refused(fail('agent_offline', `the login cannot be renewed now: ${reason}`))
+      const { client_id: id } = grant.client
+      const isForgotten = CLIENT_CODES.includes(refusal) && id !== this.target.oauth?.client?.client_id
+      if (isForgotten) this.#forgottenClients.set(id, true)
+      if (!isForgotten && !FINAL_CODES.includes(refusal))
+        throw new Refused(fail('login_required', `the login cannot be renewed: ${reason}`))
       await store?.delete(credential, `it has expired, and ${reason}`)
       if (credential.saved.isOfMember) onReaderChange()
       throw new Refused(this.missing(credential.saved.caller))

@@ -19,6 +19,7 @@ import {
   withTextAt,
 } from '@rollcall/protocol'
 import { headerSecrets, hideSecrets } from '@rollcall/upstream'
+import type { OwnDefinitions } from '../own-definitions.ts'
 import { withoutOwnersSecrets } from '../owners-secrets.ts'
 import type { ServedTarget } from '../types.ts'
 import { permittedResult, tellsOfServer } from './permitted.ts'
@@ -34,7 +35,12 @@ const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'li
 const SECRET_CHARS_MIN = 8
 
 /** `permit` is that of the caller, if a rule concerns the service. */
-export type Offer = ServedTarget & { readonly callable: Callable; readonly permit?: Permit | undefined }
+export type Offer = ServedTarget & {
+  readonly callable: Callable
+  readonly permit?: Permit | undefined
+  /** Present for a service with logins or keys. */
+  readonly refused?: OwnDefinitions | undefined
+}
 
 const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
 
@@ -92,7 +98,8 @@ export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefi
   const isPlain = result.content !== undefined || (result.tools ?? result.capabilities) === undefined
   if (permit === undefined ? isPlain : !tellsOfServer(result)) return message
   let shown = textAt(text, 'result') ?? ''
-  if (permit !== undefined) shown = permittedResult({ text: shown, value: result }, permit, offer.secrets)
+  if (permit !== undefined)
+    shown = permittedResult({ text: shown, value: result }, permit, offer.secrets, offer.refused)
   if (!resources && result.capabilities !== undefined)
     for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)
   if (tools !== undefined && Array.isArray(result.tools)) {

@@ -18,6 +18,7 @@ import {
 } from '@rollcall/protocol'
 import { listedPart, pick, TOOL_MEMBERS, withoutSecrets } from '@rollcall/upstream'
 import { forEditors } from '../agents/agent.ts'
+import type { OwnDefinitions } from '../own-definitions.ts'
 
 /** The registry has no prompts and resources, so nobody has approved their texts. */
 const UNREAD_LISTS = ['prompts', 'resources', 'resourceTemplates']
@@ -30,17 +31,24 @@ export const tellsOfServer = (result: JsonObject): boolean =>
 
 /** The same as that of the tool in the registry. */
 export const fingerprintOf = (tool: JsonObject, secrets: readonly string[] | undefined): string =>
-  meaningOfTool(withoutSecrets(listedPart(tool), secrets) as Tool)
+  meaningOfTool(registeredFormOf(tool, secrets))
+
+const registeredFormOf = (tool: JsonObject, secrets: readonly string[] | undefined): Tool =>
+  withoutSecrets(listedPart(tool), secrets) as Tool
 
 /** Returns the text of a result as the caller gets it. */
 export const permittedResult = (
   written: WrittenObject,
   permit: Permit,
   secrets: readonly string[] | undefined,
+  refused?: OwnDefinitions,
 ): string => {
   const { text, value: result } = written
-  const passes = (tool: JsonObject): boolean =>
-    isTool(tool) && permit.verdict(tool.name, () => fingerprintOf(tool, secrets)) === 'passes'
+  const passes = (tool: JsonObject): boolean => {
+    const verdict = isTool(tool) && permit.verdict(tool.name, () => fingerprintOf(tool, secrets))
+    if (verdict === 'not_approved') refused?.add(registeredFormOf(tool, secrets))
+    return verdict === 'passes'
+  }
   // The list differs between callers, and changes with each rule.
   const cache = result.cacheScope === undefined ? {} : { cacheScope: 'private', ttlMs: 0 }
   if (permit.needsApproval) return JSON.stringify({ ...approvedPart(result, permit, secrets, passes), ...cache })

@@ -70,6 +70,8 @@ export class ToolExchange implements Exchange {
     const isComplete = (tool: SessionTool | undefined): boolean => tool !== undefined || definition === ''
     this.#tool = await client?.whileSettling(() => tools.find(name, expected, signal), isComplete, signal)
     if (definition !== '' && !expected.includes(this.#tool?.fingerprint ?? '')) server.onToolsChanged()
+    if (this.#tool !== undefined && envelope.permit?.approved?.includes(this.#tool.fingerprint) === false)
+      this.#request.offer().refused?.add(this.#tool.shown)
     return this.#tool?.fingerprint
   }
 
@@ -112,7 +114,9 @@ export class ToolExchange implements Exchange {
     if (tool === undefined) return this.#noTool()
     session.shown ??= new Map()
     const shown = session.shown.get(name)
-    const mayDiffer = onlyReads !== undefined || isReadOnly(tool.live)
+    // A definition that depends on the account never reaches the registry, so describing the tool again would not help.
+    const isPersonal = ['each', 'key'].includes(this.#request.server.target.callable?.login ?? '')
+    const mayDiffer = isPersonal || onlyReads !== undefined || isReadOnly(tool.live)
     if (mayDiffer) session.shown.set(name, tool.fingerprint)
     if ((definition || shown) && ![definition, shown].includes(tool.fingerprint)) return changed(tool.shown, mayDiffer)
     if (onlyReads === true && !isReadOnly(tool.live)) return MAY_WRITE

@@ -15,6 +15,7 @@ import {
   OWNER_PATHS,
   ok,
   parseJsonObject,
+  REFUSED_PATH,
   type Result,
   splitEnvelope,
 } from '@rollcall/protocol'
@@ -61,6 +62,11 @@ const CONTROLS = new Map<string | undefined, Control>([
   [LOGIN_PATH, logIn],
   [OWNER_PATHS.restart, async (instance) => ok(await instance.restart())],
   [OWNER_PATHS.exposures, async ({ exposures }) => ok({ exposures })],
+  [
+    OWNER_PATHS.diagnosis,
+    (instance, { caller, redirectUri }) => instance.diagnose(String(caller), String(redirectUri)),
+  ],
+  [REFUSED_PATH, async ({ refused }) => ok({ tools: refused.all })],
 ])
 
 /** @throws Error for an invalid request. */

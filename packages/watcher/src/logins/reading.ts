@@ -4,6 +4,7 @@ import { WatcherAccess } from '@rollcall/serving'
 import { withoutSecrets } from '@rollcall/upstream'
 import { ANSWERS } from '../probes/requests.ts'
 import { type Detection, isAlive, type Probe } from '../probes/types.ts'
+import { withToolsOfOthers } from './other-readers.ts'
 
 const WAITS: Detection = { ...ANSWERS, outcome: 'needs_login', kind: 'mcp', transport: 'stdio' }
 
@@ -18,6 +19,7 @@ export const readWithLogin = async (probe: Probe, logins: ServerLogins, signal: 
   if (kind === undefined || signal.aborted) return found
   if (credential !== undefined && (found.outcome === 'answers' || access.wasRefused))
     logins.setRefused(credential, found.outcome !== 'answers')
+  if (found.outcome === 'answers' && credential !== undefined) return withToolsOfOthers(found, probe, logins, signal)
   if (found.outcome === 'needs_login') return { ...found, cause: ANSWERS.cause }
   if (!isLocal || credential === undefined || isAlive(found) || found.cause.includes('cannot be started')) return found
   // Nothing tells a server that is broken from one that exits because this key has expired, and the keys of others may work.

@@ -30,7 +30,8 @@ export class Obstacles {
     if (this.#failsToStart) return 'no_start'
     // Without a check of the owner, such a server is down.
     if (target.check !== undefined && this.#failedReadings >= FAILURES_MAX) return 'no_answer'
-    if (kind === 'shared' && logins.reader() === undefined) return 'login_awaited'
+    const worksWithout = target.oauth?.isOptional === true && !this.#needsLogin
+    if (kind === 'shared' && !worksWithout && logins.reader() === undefined) return 'login_awaited'
     // Once the tools are known, each caller needs only their own login, whatever becomes of that with which they were read.
     if (kind === 'each' || kind === 'key') return this.#needsLogin && !hasTools ? 'login_awaited' : undefined
     if (this.#needsLogin && kind === 'shared') return 'login_refused'

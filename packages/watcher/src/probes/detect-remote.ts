@@ -24,14 +24,17 @@ export const detectRemote = async (entry: JsonObject, environment: Environment):
 /** A server that is slower is left to the watcher, which reports that it wants a login. */
 const OAUTH_MS = 5_000
 
-/** Returns true if the server of an entry refuses a request without a login, and names a provider for OAuth. */
-export const detectOAuth = async (entry: JsonObject, environment: Environment): Promise<boolean> => {
+/** Returns the `login` that the server of an entry needs, if it names a provider for OAuth. */
+export const detectOAuth = async (
+  entry: JsonObject,
+  environment: Environment,
+): Promise<'shared' | 'optional' | undefined> => {
   try {
     const { address, headers } = parseService(entry, environment)
     const { wantsOAuth } = await import('@rollcall/serving/oauth')
-    return address !== undefined && (await wantsOAuth({ address, headers, timeoutMs: OAUTH_MS }))
+    return address === undefined ? undefined : await wantsOAuth({ address, headers, timeoutMs: OAUTH_MS })
   } catch (error) {
-    if (error instanceof ServiceError) return false
+    if (error instanceof ServiceError) return undefined
     throw error
   }
 }

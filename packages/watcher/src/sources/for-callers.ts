@@ -4,7 +4,15 @@ import { hasCallerSecret, hasCallerValue, isCallerValue, splitOff, unknownValues
 import type { Target } from '../target.ts'
 import { type Members, ServiceError } from './members.ts'
 
-export const LOGIN_MEMBERS = ['login', 'login_hint', 'client_id', 'client_secret', 'scopes'] as const
+export const LOGIN_MEMBERS = [
+  'login',
+  'login_hint',
+  'client_id',
+  'client_secret',
+  'scopes',
+  'issuer',
+  'login_parameters',
+] as const
 
 type Described = Pick<Target, 'headers' | 'env' | 'command' | 'isShared' | 'warnings'>
 
@@ -50,13 +58,13 @@ export const withCallerValues = <T extends Described>(target: T): T & Pick<Targe
 /** Adds the kind of login to the offer. @param own the members that are not defaults. @throws ServiceError */
 export const withLogin = (target: Target, entry: Members, own: JsonObject, prefix: string): Target => {
   const { callable, forCallers, command } = target
-  const wanted = entry.choice('login', ['each', 'shared', 'none'])
+  const wanted = entry.choice('login', ['each', 'shared', 'optional', 'none'])
   if (command !== undefined && own.login !== undefined && wanted !== 'none')
     throw new ServiceError(
       'login',
       'login needs a url, because OAuth is for servers over HTTP; for a key, put caller.secret into env',
     )
-  const oauth = wanted === 'none' || command !== undefined ? undefined : wanted
+  const oauth = wanted === 'none' || command !== undefined ? undefined : wanted === 'optional' ? 'shared' : wanted
   const hasKey = Object.values({ ...forCallers?.headers, ...forCallers?.env }).some(hasCallerSecret)
   if (oauth !== undefined && hasKey) throw new ServiceError('login', 'a service has login or caller.secret, not both')
   const login: LoginKind | undefined = hasKey ? 'key' : oauth
@@ -81,7 +89,7 @@ export const withLogin = (target: Target, entry: Members, own: JsonObject, prefi
     callable: { ...callable, login, ...(hint && { login_hint: cutText(hint, LOGIN_LIMITS.hintCharsMax) }) },
     // Without it, the list that a member of the team gets would be hidden from every caller.
     publishesPrivateTools: true,
-    ...(oauth && { oauth: oauthOf(entry) }),
+    ...(oauth && { oauth: { ...oauthOf(entry), ...(wanted === 'optional' && { isOptional: true }) } }),
   }
 }
 
@@ -95,8 +103,27 @@ const oauthOf = (entry: Members): NonNullable<Target['oauth']> => {
     return text
   })
   if (secret && !id) throw new ServiceError('client_secret', 'client_secret needs a client_id')
+  const [issuer, parameters] = [entry.url('issuer'), parametersOf(entry)]
   return {
+    ...(issuer && { issuer }),
+    ...(Object.keys(parameters).length > 0 && { parameters }),
     client: id ? { client_id: id, ...(secret && { client_secret: secret }) } : undefined,
     scope: entry.list('scopes')?.join(' ') || undefined,
   }
 }
+
+/** They tie the answer of the provider to this login, or would show a secret to the browser. */
+const FIXED_PARAMETERS =
+  /^(?:state|code_challenge\w*|redirect_uri|response_(?:type|mode)|client_(?:id|secret)|request(?:_uri)?)$/
+
+const parametersOf = (entry: Members): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(entry.mapping('login_parameters')).map(([name, value]) => {
+      const invalid = (why: string): never => {
+        throw new ServiceError('login_parameters', `login_parameters.${name} ${why}`)
+      }
+      if (FIXED_PARAMETERS.test(name)) invalid('cannot be changed, because the safety of the login depends on it')
+      if (typeof (value ?? '') === 'object') invalid('is a list or a mapping; expected a text, or "" to leave it out')
+      return [name, entry.expand(String(value ?? '')) ?? invalid(`needs a value: ${[...entry.unset].at(-1)}`)]
+    }),
+  )

@@ -54,13 +54,15 @@ export const ownKeys = (all: JsonObject): Keys | undefined => {
 /** @throws ServiceError */
 export const targetOfKeys = (own: Keys, place: Place, environment: Environment): Target => {
   const { enable: _, port, path = '', network, ...rest } = own
+  const parameters = keysBelow(own, 'login_parameters.')
   const written = {
     name: place.name,
     id: place.id,
-    ...Object.fromEntries(Object.entries(rest).filter(([key]) => !/^(?:labels|headers)\./.test(key))),
+    ...Object.fromEntries(Object.entries(rest).filter(([key]) => !/^(?:labels|headers|login_parameters)\./.test(key))),
     url: rest.url ?? place.origin(port, network) + path.replace(/^(?=[^/])/, '/'),
     labels: keysBelow(own, 'labels.'),
     headers: keysBelow(own, 'headers.'),
+    ...(Object.keys(parameters).length > 0 && { login_parameters: parameters }),
   }
   const target = parseService(written, environment, { spelling: IN_KEYS })
   const idle = rest.url === undefined ? [] : ['port', 'path', 'network'].filter((key) => own[key])

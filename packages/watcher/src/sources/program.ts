@@ -35,11 +35,13 @@ export interface ServiceOptions {
   readonly shared?: boolean
   readonly resources?: boolean
   readonly roots?: boolean
-  readonly login?: 'each' | 'shared' | 'none'
+  readonly login?: 'each' | 'shared' | 'optional' | 'none'
   readonly login_hint?: string
   readonly client_id?: string
   readonly client_secret?: string
   readonly scopes?: readonly string[]
+  readonly issuer?: string
+  readonly login_parameters?: Readonly<Record<string, string>>
 }
 
 /**

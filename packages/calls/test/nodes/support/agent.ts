@@ -52,8 +52,8 @@ export const startAgent = async ({ version = '1.0', streaming = true, skills = S
     if (word === 'fail' || word === 'reject') return status(`${word.toUpperCase()}ED`, 'I know no Klingon')
     if (parts[0].text?.endsWith('?')) return status('INPUT_REQUIRED', 'Formal or informal?')
     status('WORKING', 'writing')
-    make([{ text: 'Bon' }])
-    make([{ text: `jour (${parts[0].text})` }, ...(word === 'files' ? FILES : [])], true)
+    make([{ text: 'Bonjour' }])
+    make([{ text: ` (${parts[0].text})` }, ...(word === 'files' ? FILES : [])], true)
     status('COMPLETED')
   }
   const cancelTask = async (taskId, bus) => {
@@ -101,7 +101,6 @@ export const startAgent = async ({ version = '1.0', streaming = true, skills = S
     forget: () => {
       rpc = transport()
     },
-    connections: () => new Promise((resolve) => server.getConnections((_, count) => resolve(count))),
     close: () => server.close().closeAllConnections(),
   }
 }

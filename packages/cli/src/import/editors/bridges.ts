@@ -6,6 +6,8 @@ export interface Bridge {
   readonly url: string
   readonly headers: Readonly<Record<string, string>>
   readonly isSse: boolean
+  /** Names of the options that would be lost without the bridge, such as --ignore-tool. */
+  readonly otherOptions: readonly string[]
 }
 
 /** Matches a package, a program or an image, with or without its version. */
@@ -13,6 +15,9 @@ const NAME = /(?:^|[\\/])(mcp[-_]remote|mcp[-_]proxy|supergateway)(?:\.exe|\.cmd
 const SWITCH = /^--(?:allow-http|debug|silent|enable-proxy|stateless|pass-environment|(?:no|disable)-[\w-]+)$/
 /** Flags of mcp-proxy that take a name and a value. */
 const PAIR = /^(?:-H|--headers|-e|--env)$/
+/** Those that are imported, and those that concern only the process of the bridge. */
+const REPLACEABLE =
+  /^(?:-H|--(?:headers?|oauth2Bearer|sse|sse-url|streamableHttp|streamable-http|transport|outputTransport|allow-http|debug|silent|log-level|logLevel|enable-proxy|stateless|pass-environment|host|callback-path|auth-timeout))$/
 /** A URL, or a reference that may stand for one. */
 const ADDRESS = /^(?:https?:|[${])/i
 
@@ -38,6 +43,7 @@ export const bridgeIn = (words: readonly string[], environment: Environment): Br
     name,
     url,
     headers: Object.fromEntries(pairs.filter((pair) => pair.length === 2)),
+    otherOptions: [...new Set(flags.map(([flag = '']) => flag))].filter((flag) => !REPLACEABLE.test(flag)),
     isSse: one('--sse') !== undefined || /^sse(?:-only)?$/.test(one('--transport') ?? ''),
   }
 }

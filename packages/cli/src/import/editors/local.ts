@@ -16,6 +16,7 @@ export interface Surroundings {
   readonly variables: Variables
   /** Variables that the editor passes on, besides those of its environment. */
   readonly loaded: Environment
+  readonly isCallable: boolean
 }
 
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
@@ -29,7 +30,11 @@ const withoutCommand = (server: JsonObject): string => {
   return `it has neither a URL nor a command${typo === undefined ? '' : `; did you mean "command" for ${quoteText(typo)}?`}`
 }
 
-export const readLocal = (draft: Draft, server: JsonObject, { place, variables, loaded }: Surroundings): void => {
+export const readLocal = (
+  draft: Draft,
+  server: JsonObject,
+  { place, variables, loaded, isCallable }: Surroundings,
+): void => {
   // Older settings of Zed nest the command.
   const local = isJsonObject(server.command) ? { ...server.command, command: server.command.path ?? null } : server
   const words = wordsOf(local)
@@ -52,7 +57,11 @@ export const readLocal = (draft: Draft, server: JsonObject, { place, variables, 
     // In VS Code, null removes a variable.
     ...Object.fromEntries(table.flatMap(([name, value]) => (value === null ? [[name, undefined]] : []))),
   }
-  const bridge = bridgeIn(words, { ...Object.fromEntries(written), ...own })
+  const found = bridgeIn(words, { ...Object.fromEntries(written), ...own })
+  const keepsBridge = isCallable && found !== undefined && found.otherOptions.length > 0
+  if (keepsBridge)
+    draft.notes.push(`runs through ${found.name}, because only that applies ${found.otherOptions.join(', ')}`)
+  const bridge = keepsBridge ? undefined : found
   // As with any remote server, the watcher lists all tools of one behind a bridge.
   draft.noteUnread(unreadOfLocal(server, [...READ_ALWAYS, 'command', ...(bridge === undefined ? TOOL_LISTS : [])]))
   if (bridge !== undefined) {
@@ -105,6 +114,7 @@ const readBridge = (draft: Draft, bridge: Bridge, variables: Variables, own: Env
   setHeaders(draft, bridge.headers, variables.with(own, isReplaced ? 'braces' : undefined))
   if (bridge.isSse) draft.members.transport = 'sse'
   draft.notes.push(`left out ${bridge.name}, and imported the server behind it`)
+  draft.noteUnread(bridge.otherOptions)
 }
 
 /** `node server.js` is another server in each project, and `npx PACKAGE` is the same. */

@@ -38,7 +38,7 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
     const holder = project === undefined ? undefined : objectIn(objectIn(top.projects)[project])
     const place: Place = { editor, top, file, workspace, project: holder, environment }
     const loaded = loadedBy(place)
-    const surroundings = { place, loaded, variables: variablesOf(place).with(loaded) }
+    const surroundings = { place, loaded, isCallable: reading.isCallable, variables: variablesOf(place).with(loaded) }
     const [disabled, restrict] = [disabledIn(place, reading), restrictionsIn(place, reading)]
     // People go on to restrict tools in the editor's own file, after they have made the copy.
     const beside = [servers, ...originals.filter((table) => table.project === project).map((table) => table.servers)]
@@ -91,7 +91,19 @@ const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings
   setUrl(draft, url, surroundings.variables)
   setHeaders(draft, headersOf(server), surroundings.variables)
   if (/^sse$/i.test(String(server.type ?? server.transport))) draft.members.transport = 'sse'
-  draft.noteUnread(unreadIn(server, READ_REMOTE))
+  draft.oauthClient = surroundings.isCallable ? clientOf(server, surroundings) : undefined
+  draft.noteUnread(unreadIn(server, [...READ_REMOTE, ...(draft.oauthClient ? ['oauth', 'auth', 'scopes'] : [])]))
+}
+
+/** Cursor has `auth` with capitals, and Codex has underscores. */
+const clientOf = (server: JsonObject, { variables }: Surroundings): Draft['oauthClient'] => {
+  const given = objectIn(server.oauth ?? server.auth)
+  const [id, secret] = [
+    given.clientId ?? given.client_id ?? given.CLIENT_ID,
+    given.clientSecret ?? given.client_secret ?? given.CLIENT_SECRET,
+  ].map((one) => variables.resolved(textIn(one) ?? ''))
+  const scopes = [given.scopes ?? given.scope ?? server.scopes ?? []].flat().join(' ').match(/\S+/g) ?? []
+  return id ? { id, secret, scopes } : undefined
 }
 
 const headersOf = (server: JsonObject): JsonObject => {

@@ -1,0 +1,22 @@
+/** Tells `rollcall call` which callable service has proven to be the same agent as an entity that lists itself (R14). */
+import { field, inQuery } from '@rollcall/http'
+import { type Route, route } from '@rollcall/module'
+import { type EntityId, ok } from '@rollcall/protocol'
+import type { SameAgents } from '../same-agents.ts'
+import { ID_CHARS_MAX } from '../tool-id.ts'
+
+export const standInRoute = (sameAgents: SameAgents): Route =>
+  route({
+    id: 'getStandIn',
+    endpoint: 'GET /v1/calls/stand-in',
+    access: 'everyone',
+    cost: 'read',
+    served: 'forwarded',
+    needsReady: true,
+    docs: 'unlisted',
+    query: inQuery({ id: field.text(ID_CHARS_MAX) }),
+    handler: async ({ context: { registry }, query }) => {
+      const entity = (await sameAgents.standIns()).get(query.id as EntityId)
+      return ok({ service_id: entity && registry.catalog.of(entity.id)?.id })
+    },
+  })

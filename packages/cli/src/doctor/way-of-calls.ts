@@ -1,0 +1,39 @@
+/** The checks that the watchers of a callable service make for `rollcall doctor`, because only they reach its server. */
+import type { DiagnosisJson } from '@rollcall/answers'
+import { RollcallError } from '@rollcall/client'
+import { STEP_NAMES, type StepName } from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import { EXIT } from '../program/failure.ts'
+import { type Check, type Finding, failed, notApplicable, passed } from './checks.ts'
+
+const TIMEOUT_MS = 20_000
+const REMEDIES: Readonly<Record<StepName, string>> = {
+  address: 'Check url, connect and headers of the service. An agent gets its messages at the path that its card names.',
+  provider: 'Check that the watcher reaches the provider, and issuer and login_parameters of the service.',
+  client: 'Check client_id and client_secret of the service.',
+  redirect: 'Check the redirect URIs of the client at the provider, and scopes and login_parameters of the service.',
+}
+
+export const wayOfCalls = (
+  context: Context,
+  registry: string,
+  serviceId: () => string | undefined,
+): readonly Check[] => {
+  let asked: Promise<DiagnosisJson> | undefined
+  const run = async (name: StepName): Promise<Finding | undefined> => {
+    const id = serviceId()
+    if (id === undefined) return undefined
+    try {
+      asked ??= context.clientOf([registry], undefined, { timeoutMs: TIMEOUT_MS }).diagnoseService(id)
+      const steps = (await asked).steps.filter(({ step }) => step === name)
+      const bad = steps.find(({ ok }) => !ok)
+      return bad
+        ? failed(`at the watcher ${bad.watcher}: ${bad.text}`, REMEDIES[name], EXIT.failed)
+        : steps[0] && passed(steps[0].text)
+    } catch (error) {
+      if (!(error instanceof RollcallError)) throw error
+      return name === 'address' ? notApplicable(error.message) : undefined
+    }
+  }
+  return STEP_NAMES.map((name) => ({ name, requires: [], run: () => run(name) }))
+}
