@@ -159,7 +159,7 @@ const walk = async (node: RunningNode, route: Route, asking: Asking) => {
 
 /** Ids of the routes without a token: pages, probes, logins, and the sockets of agents. */
 const OPEN =
-  /^(?:page |description |resource metadata |(?:getHealth|getReadiness|getLogin|getRelay|open\w*(?:Socket|Session|Tunnel))$)/
+  /^(?:page |description |resource metadata |(?:getHealth|getReadiness|getLogin|getClientDocument|getRelay|open\w*(?:Socket|Session|Tunnel))$)/
 
 test('P1: no route shows an entity to a stranger, and the same requests show it to a reader', async () => {
   const forgery = statementWriter(stranger.signer, systemClock)

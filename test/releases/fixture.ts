@@ -50,7 +50,7 @@ export const answersOf = async (url: string, paths: readonly string[]): Promise<
 
 /** Members that depend on the date, the node or the clock that ordered the writes, and two whose content was corrected. */
 const VARYING =
-  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|suspect|state|cause|since|inactive_reason|uptime_percent|flapping|down|idle|node_id|url|handle_error)$/
+  /_at$|^(as_of|status|stamp|incarnation|attendant|home_node|home_registry|last_heartbeat|suspect|state|cause|since|inactive_reason|uptime_percent|flapping|down|idle|not_callable|node_id|url|handle_error)$/
 
 /** Returns the members of `value` that `shape` has too, because later releases add members. */
 const stable = (value: Json | undefined, shape: Json | undefined): Json | undefined => {

@@ -21,6 +21,7 @@ export const ConnectionSchema = Type.Object({
   hint: Type.Optional(Type.String({ description: 'What its team says about the login.' })),
   connected_at: Type.Optional(Type.String({ format: 'date-time' })),
   connected_by: Type.Optional(Type.String({ description: 'Of a shared login.' })),
+  also_at: Type.Optional(Type.Array(Type.String(), { description: 'Further watchers that hold a credential.' })),
   spare: Type.Optional(
     Type.Object(
       { instance: Type.String(), watcher: Type.String(), host: Type.Optional(Type.String()) },

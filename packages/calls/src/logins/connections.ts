@@ -226,6 +226,7 @@ export class Connections {
     const { callable, observedBy: watcher } = entity.record.profile
     const { connected_at: at, connected_by: by } = told ?? {}
     const unreachable = seen.filter((one) => one.told === undefined).map((one) => watcherNameOf(one.entity))
+    const others = seen.filter((one) => one !== chosen && holds(one)).map((one) => watcherNameOf(one.entity))
     const spare = seen.find(
       (one) =>
         one !== chosen && one.told?.state === 'none' && isRouted(one.entity) && this.#mayConnect(caller, one.entity),
@@ -238,6 +239,7 @@ export class Connections {
       instance: entity.id,
       ...(watcher && { watcher }),
       ...hostOf(entity),
+      ...(others.length > 0 && { also_at: others }),
       ...(spare && { spare: { instance: spare.id, watcher: watcherNameOf(spare), ...hostOf(spare) } }),
       ...(callable?.login_hint && { hint: callable.login_hint }),
       ...(typeof at === 'string' && { connected_at: at }),

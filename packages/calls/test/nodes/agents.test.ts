@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '@rollcall/client'
+import { said, scriptedAgent, stored } from '../../../serving/test/support/scripted-agent.ts'
 import { parseFileService } from '../../../watcher/src/sources/local-server.ts'
 import { startAgent, taskOf } from './support/agent.ts'
 import { company, eventually } from './support/company.ts'
@@ -69,6 +70,32 @@ test('the command blames a mistyped skill, and not the name of its agent', async
   await offer('speller')
   const { stderr } = await cluster.command('call speller:proofred hello', { ROLLCALL_TOKEN: support })
   assert.match(stderr, /entity_not_found: .*did you mean "proofread"/)
+})
+
+test('the command shows a warning that is only in the history of a task, and doctor finds a wrong path in a card', async (t) => {
+  const task = stored('COMPLETED', { history: [said('Do not ship.')] }, 'Done')
+  let path = '/rpc'
+  const { address } = await scriptedAgent(t, (_, response) => {
+    const supportedInterfaces = [{ url: `${address}/rpc`, protocolBinding: 'JSONRPC', protocolVersion: '1.0' }]
+    if (response.req.url.endsWith('/agent-card.json'))
+      return response
+        .setHeader('content-type', 'application/json')
+        .end(JSON.stringify({ name: 'curt', skills: [], supportedInterfaces }))
+    return response.req.url === path ? { task } : response.writeHead(404).end()
+  })
+  await watch([{ name: 'curt', url: address, protocol: 'a2a', callable: true }])
+  await eventually(
+    'the agent',
+    async () => (await model.use('describe_tool', { id: 'curt:ask' })).structuredContent?.callable,
+  )
+  const command = (line) => cluster.command(line, { ROLLCALL_TOKEN: payments })
+  const { stdout, stderr } = await command('call curt Go')
+  assert.equal(stdout, 'Done')
+  assert.match(stderr, /Do not ship\./)
+  assert.match((await command('doctor curt')).stdout, /ok +address/)
+  path = '/moved'
+  assert.match((await command('call curt Go')).stderr, /HTTP 404.*rollcall doctor/)
+  assert.match((await command('doctor curt')).stdout, /fail +address .*\/rpc.*HTTP 404/)
 })
 
 test('a skill is found, and returns text, data and files, with its status as progress', async () => {

@@ -73,7 +73,7 @@ test('R15a: when the first of two watchers is gone, people get the link, unless 
   await watch([service])
   const { instance } = await eventually('the second watcher', async () => (await tess.show('twice')).spare)
   await tess.begin('twice', { key: 'key-of-tess', instance, also: true })
-  assert.equal((await tess.show('twice')).spare, undefined, 'her first key is kept')
+  assert.match((await command('connections', tess)).stdout, /twice .* watcher-\d, watcher-\d/)
   await first.stop()
   await eventually('the link', async () =>
     /^login_required: .*connections\?service=/.test(await sam.call('twice:whoami')),

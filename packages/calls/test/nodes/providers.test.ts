@@ -199,7 +199,7 @@ describe('R16: rollcall doctor names the step that fails, and runs no tool', SOM
   test('the command shows the reason to the team, and not to others', async (t) => {
     const { doctor } = await offered(t, LARGE.Entra, {}, 'https://old.example.org/callback')
     const [own, others] = [await doctor(), await doctor(sam.token)]
-    assert.match(own.stdout, /redirect .*rollcall.example.org\/connections\/callback.*AADSTS50011/s)
+    assert.match(own.stdout, /redirect .*rollcall.example.org\/connections\/callback.*AADSTS50011.*failed at redirect/s)
     assert.notEqual(own.code, 0)
     assert.ok(!own.stdout.includes(KNOWN.client_secret))
     assert.doesNotMatch(others.stdout, /AADSTS/)

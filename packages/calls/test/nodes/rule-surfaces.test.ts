@@ -123,6 +123,7 @@ const ROUTES = {
   applyAdminRules: 'none',
   restartService: 'none',
   listExposures: 'none',
+  diagnoseService: 'none',
 }
 
 const walk = async (node, token) => {

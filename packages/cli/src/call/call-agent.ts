@@ -4,6 +4,7 @@ import { pause, RollcallError, type ServiceDetail, systemClock } from '@rollcall
 import { routableOrAll } from '@rollcall/core'
 import {
   AGENT_TOOL,
+  type CallProgress,
   type CallResult,
   isJsonObject,
   isOpenTask,
@@ -32,6 +33,7 @@ export interface AgentCall {
 const WAITS_MAX = 4
 const RETRY_MS = 1_000
 const CANCEL_MS = 5_000
+const HEARD_CHARS_MAX = 40_000
 const PASSING = ['call_interrupted', 'unreachable', 'agent_offline', 'node_not_ready']
 const SETTLED = ['task_lost', 'tool_error', 'input_required']
 const ENDS: Readonly<Record<string, string>> = {
@@ -47,8 +49,13 @@ export const callAgent = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const first = await firstCallOf(context, service, asked)
+  let heard = ''
+  const onProgress = ({ message = '' }: CallProgress): string => {
+    heard = (heard + message).slice(-HEARD_CHARS_MAX)
+    return message
+  }
   const ask = (values: string, until = signal): Promise<CallResult> =>
-    askNode(context, service, { ...first, arguments: values }, until, ({ message = '' }) => message)
+    askNode(context, service, { ...first, arguments: values }, until, onProgress)
   const wait = (task: string, tries = 1): Promise<CallResult> =>
     ask(JSON.stringify({ task })).catch(async (error: unknown) => {
       const mayPass = (error instanceof CommandError || error instanceof RollcallError) && PASSING.includes(error.code)
@@ -65,7 +72,7 @@ export const callAgent = async (
         result = await wait(task)
         continue
       }
-      await show(context, result)
+      await show(context, result, heard)
       if (isOpenTask(state) && result.value.isError === true) context.warn(NOT_SENT)
       if (state === 'canceled' && asked.cancel) return context.note(LEFT.message)
       if (!isOpenTask(state)) return endOf(result, state)
@@ -103,9 +110,16 @@ const endOf = ({ value }: CallResult, state: string): void => {
   throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message })
 }
 
-/** The last part of the content tells a model what to do next. */
-const show = (context: Context, { value, text }: CallResult): Promise<void> => {
+/** The first line of the last part tells a model what to do next. The others can have statuses that never came as progress. */
+const show = (context: Context, { value, text }: CallResult, heard: string): Promise<void> => {
   const { content = [], ...rest } = value as unknown as CallToolResult
+  const last = content.at(-1)
+  const news = (last?.type === 'text' ? last.text : '')
+    .split('\n')
+    .slice(1)
+    .filter((line) => !heard.includes(line))
+  // The heading of the statuses is no news by itself.
+  if (news.some((line) => !line.endsWith(':'))) for (const line of news) context.note(line)
   return print(context, { ...rest, content: content.slice(0, -1) }, text)
 }
 

@@ -27,13 +27,15 @@ export const connections = (command: Command) => {
   return async (context: Context): Promise<undefined> => {
     const client = context.clientOf(context.registries.urls, undefined, { timeoutMs: LIST_MS })
     const answer = await context.progress('asking the watchers', client.connections())
-    const rows = answer.connections.map(({ service, login, state, connected_at: at, watcher = '' }) => [
-      service,
-      KINDS[login],
-      STATES[state],
-      at === undefined ? '' : ago(at, context.nowMs()),
-      watcher,
-    ])
+    const rows = answer.connections.map(
+      ({ service, login, state, connected_at: at, watcher = '', also_at: others = [] }) => [
+        service,
+        KINDS[login],
+        STATES[state],
+        at === undefined ? '' : ago(at, context.nowMs()),
+        [watcher, ...others].join(', '),
+      ],
+    )
     context.result({
       json: answer,
       quiet: answer.connections.filter(({ state }) => state === 'connected').map(({ service }) => service),

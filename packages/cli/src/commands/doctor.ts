@@ -41,7 +41,10 @@ export const doctor = (command: Command) => {
       if (isHuman) for (const line of linesOf(context, result)) context.line(line)
     })
     const saidGoodbye = await diagnosis.leave()
-    const first = results.find((one) => one.result === 'fail')
+    const failures = results.filter(({ result }) => result === 'fail')
+    // A service that waits for its first login is not callable, and a later step can say why nobody gets in.
+    const cause = failures.find(({ name }) => name === 'provider' || name === 'client' || name === 'redirect')
+    const first = (failures[0]?.name === 'calls' && cause) || failures[0]
     const skipped = results.filter(({ result }) => result === 'skipped').length
     context.result({
       json: { ok: first === undefined, registry, entity_id: id ?? null, rungs: results.map(resultJson) },

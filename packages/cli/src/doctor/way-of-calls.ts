@@ -8,10 +8,10 @@ import { type Check, type Finding, failed, notApplicable, passed } from './check
 
 const TIMEOUT_MS = 20_000
 const REMEDIES: Readonly<Record<StepName, string>> = {
-  address: 'Check url, connect and headers of the service. An agent gets its messages at the path that its card names.',
-  provider: 'Check that the watcher reaches the provider, and issuer and login_parameters of the service.',
-  client: 'Check client_id and client_secret of the service.',
-  redirect: 'Check the redirect URIs of the client at the provider, and scopes and login_parameters of the service.',
+  address: "Correct the url, connect or headers of the service, or the address in an agent's card.",
+  provider: 'Correct the issuer of the service if it has one, and check that its watcher reaches the provider.',
+  client: 'Correct client_id and client_secret of the service.',
+  redirect: "Make the client at the provider allow this redirect URI and the service's scopes.",
 }
 
 export const wayOfCalls = (

@@ -44,7 +44,7 @@ type Kept = { readonly also?: boolean }
 const spareOf = ({ host: _, spare, ...rest }: ConnectionJson): ConnectionJson => {
   if (spare !== undefined) return { ...rest, ...spare }
   throw new UsageError(
-    `${rest.service} has no further instance that answers, and at which you are not connected; omit --also.`,
+    `${rest.service} has no further watcher at which you could connect; \`rollcall connections\` shows where you are connected.`,
   )
 }
 
@@ -104,7 +104,7 @@ const problemOfPaste = (pasted: URLSearchParams, begun: URLSearchParams): string
   if (pasted.has('code_challenge'))
     return 'that is the address to open; expected the one at which you arrive after the login'
   if (!pasted.has('code') && !pasted.has('error'))
-    return 'expected the whole address of the page after the login, which has code= in it'
+    return 'expected the whole address of the page after the login, which has code= in it. If the provider shows an error, the team of the service can run `rollcall doctor SERVICE`'
   return pasted.get('state') === begun.get('state')
     ? undefined
     : 'that address is cut off, or belongs to another login than this one'

@@ -72,7 +72,8 @@ export class AgentClient {
     const place = `${new URL(this.#fetcher.url).pathname} (A2A ${this.#via.version} over ${this.#via.binding})`
     await this.get(randomUUID(), signal).catch((error: unknown) => {
       if (!(error instanceof AgentError)) throw error
-      if (!error.isOfProtocol) throw new Error(`its card sends messages to ${place}, which answers: ${error.message}`)
+      if (!error.isOfProtocol)
+        throw new Error(`its card sends messages to ${place}, where the watcher gets ${error.message}`)
     })
     return `the agent answers at ${place}`
   }

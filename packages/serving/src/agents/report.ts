@@ -49,10 +49,10 @@ export const resultOf = (
   handle: string,
   wantsCancel = false,
 ): JsonObject => {
-  const note = [NOTES[state](`"task": "${handle}"`), remark ?? [], caution ?? []].flat().join(' ')
+  const note = [NOTES[state](`"task": "${handle}"`), remark ?? []].flat().join(' ')
   const isError = state === 'failed' || state === 'rejected' || (state === 'canceled' && !wantsCancel)
   return {
-    content: [...content, { type: 'text', text: note + recapOf(earlier) }],
+    content: [...content, { type: 'text', text: note + (caution ? `\n${caution}` : '') + recapOf(earlier) }],
     ...((isError || remark !== undefined) && { isError: true }),
     _meta: { [TASK_META]: { task: handle, state } },
   }

@@ -234,10 +234,11 @@ export class AgentTask {
 
   /** "On it" is no answer if the task has failed afterwards. But some agents answer with a message, and never end their task. */
   async #endWithMessage(turn: Turn, signal: AbortSignal): Promise<void> {
-    const task = turn.hasStatus ? await this.#read(signal).catch(() => undefined) : undefined
+    const [read] = await Promise.allSettled([turn.hasStatus ? this.#read(signal) : undefined])
+    const task = 'value' in read ? read.value : undefined
     if (signal.aborted) return
     if (task !== undefined && task.status.state !== 'working' && !turn.isStale(task.status)) return this.#take(task)
-    this.#end({ ...turn.complete(), ...(task && { caution: LEFT_OPEN }) }, true)
+    this.#end({ ...turn.complete(), ...(turn.hasStatus && { caution: LEFT_OPEN }) }, true)
   }
 
   #told(report: Report): Report {
@@ -260,9 +261,13 @@ export class AgentTask {
     if (turn.taskId === '' && turn.chars > 0 && !(error instanceof TooMuch))
       return this.#end(turn.fail(`The answer is incomplete, or is not A2A: ${reasonOf(error)}.`), true)
     turn.reopen()
+    const advice =
+      error instanceof AgentError && !error.isOfProtocol
+        ? '. Its team can check its address with `rollcall doctor`'
+        : ''
     const refusal = fail(
       'agent_error',
-      `the task may have begun, and the agent answered with an error: ${reasonOf(error)}`,
+      `the task may have begun, and the agent answered with an error: ${reasonOf(error)}${advice}`,
     )
     this.#end(
       error instanceof EndpointFault || error instanceof Refused ? error : new Refused(refusal),

@@ -60,5 +60,5 @@ export const scriptedAgent = async (
     const texts = result.content.map((block) => block.text ?? block.name ?? block.resource.uri)
     return { ...taskIn(result), isError: result.isError === true, note: texts.pop(), texts }
   }
-  return { call, endWaits: () => clock.advance(45_000) }
+  return { address, call, endWaits: () => clock.advance(45_000) }
 }
