@@ -14,7 +14,7 @@ import { accountAt } from '../../../packages/calls/test/nodes/support/guarded.ts
 import { until } from '../../e2e/support/wait.ts'
 import { onStage } from './stage.ts'
 
-/** rollcall offers neither the extensions nor a URL as its client id. */
+/** rollcall offers no extension, and its client id is the URL of its own document, not the one that the suite expects. */
 const NOT_OFFERED = /\[extension\]|basic-cimd/
 const LOGINS_MAX = 3
 
@@ -26,6 +26,9 @@ const clientOf = (port) => `
 /** Connects, calls, and connects again if the call asks for that. Returns what it was told last. */
 const actAsPerson = async (account, name) => {
   await until(60_000, 'the watcher', async () => (await account.show(name))?.state === 'none')
+  await until(60_000, 'its first heartbeat', async () =>
+    /^login_required/.test(await account.call(`${name}:test-tool`)),
+  )
   let said = 'login_required'
   for (let logins = 0; logins < LOGINS_MAX && said.startsWith('login_required'); logins++) {
     const begun = await account.begin(name)

@@ -1,5 +1,5 @@
 /** Splits the HTTP answer of an agent into its JSON values, and finds its errors. */
-import { setTimeout as pause } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { EndpointFault } from '@rollcall/client'
 import { cutText, isJsonObject, type Json, type JsonObject, parseMcpMessage } from '@rollcall/protocol'
 import {
@@ -90,6 +90,8 @@ async function* piecesOf(response: PlainResponse, charsMax: () => number): Async
       if (chars > charsMax()) throw tooMuch()
       const startMs = performance.now()
       yield piece
+      // Pieces that have already arrived would otherwise all be read before any other call goes on.
+      await nextTurn()
       const pauseMs = pace(startMs)
       if (pauseMs > 0) await pause(pauseMs)
     }
