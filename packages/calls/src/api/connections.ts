@@ -182,7 +182,20 @@ export const clientDocumentRoute = (redirectUri: string): Route =>
     access: 'public',
     cost: 'read',
     served: 'local',
-    docs: 'unlisted',
+    docs: {
+      summary: 'Describe the OAuth client of watchers, for a provider that takes this URL as its id',
+      tag: 'search',
+      responses: {
+        200: Type.Object({
+          client_id: Type.String(),
+          client_name: Type.String(),
+          redirect_uris: Type.Array(Type.String()),
+          grant_types: Type.Array(Type.String()),
+          response_types: Type.Array(Type.String()),
+          token_endpoint_auth_method: Type.String(),
+        }),
+      },
+    },
     handler: () =>
       redirectUri.startsWith('https:')
         ? ok({

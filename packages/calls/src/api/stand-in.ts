@@ -2,6 +2,7 @@
 import { field, inQuery } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { type EntityId, ok } from '@rollcall/protocol'
+import { Type } from '@sinclair/typebox'
 import type { SameAgents } from '../same-agents.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
@@ -13,10 +14,17 @@ export const standInRoute = (sameAgents: SameAgents): Route =>
     cost: 'read',
     served: 'forwarded',
     needsReady: true,
-    docs: 'unlisted',
-    query: inQuery({ id: field.text(ID_CHARS_MAX) }),
+    docs: {
+      summary: 'Find the callable service of an agent that also registers itself',
+      tag: 'search',
+      responses: {
+        200: Type.Object({ service_id: Type.Optional(Type.String({ description: 'Absent if it has none.' })) }),
+      },
+    },
+    query: inQuery({ id: field.text(ID_CHARS_MAX, { description: "Id of the agent's own entry." }) }),
     handler: async ({ context: { registry }, query }) => {
       const entity = (await sameAgents.standIns()).get(query.id as EntityId)
-      return ok({ service_id: entity && registry.catalog.of(entity.id)?.id })
+      const service = entity && registry.catalog.of(entity.id)
+      return ok(service ? { service_id: service.id } : {})
     },
   })

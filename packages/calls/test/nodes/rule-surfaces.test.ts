@@ -124,6 +124,8 @@ const ROUTES = {
   restartService: 'none',
   listExposures: 'none',
   diagnoseService: 'none',
+  getClientDocument: 'none',
+  getStandIn: 'reads',
 }
 
 const walk = async (node, token) => {
