@@ -1,5 +1,5 @@
 import { isPrivate } from '@rollcall/core'
-import { listenAt, publicUrl, ReadAccess, withPort } from '@rollcall/http'
+import { listenAt, publicUrl, ReadAccess, reservePort } from '@rollcall/http'
 import type { Part } from '@rollcall/module'
 import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/protocol'
 import { adminRuleRoutes } from './api/admin-rules.ts'
@@ -38,7 +38,8 @@ import type { Tools } from './tools.ts'
 
 export const createPart = async (host: CallsHost): Promise<Part> => {
   const { listen } = host.config.relay
-  const at = listen === '' ? undefined : await listenAt('relay.listen', listen, withPort)
+  const reserved = listen === '' ? undefined : await listenAt('relay.listen', listen, reservePort)
+  const at = reserved?.at
   const address = at && addressOf(host, at)
   const access = new ReadAccess(host.registry.cluster)
   const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
@@ -88,6 +89,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...(address && { relay: { address, requestCard: (...card) => relay.requestCard(address, ...card) } }),
     },
     async start() {
+      reserved?.release()
       if (at && address) await listenAt('relay.listen', listen, () => relay.listen(at, address))
       await relay.start()
     },
@@ -97,6 +99,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     },
     answer: (body) => answerPeer(body, log, calls, callability),
     stop: () => {
+      reserved?.release()
       offers.stop()
       return gaps.stop().then(() => log.stop())
     },

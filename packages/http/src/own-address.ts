@@ -1,23 +1,24 @@
 /** The addresses at which a node listens, and its public URL. */
-import { createServer } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { hostname } from 'node:os'
 import { formatHostPort, type HostPort, isUnspecified, parseHostPort } from '@rollcall/protocol'
 
+export interface ReservedPort {
+  readonly at: HostPort
+  /** Call it just before listening, and if the start fails. */
+  readonly release: () => void
+}
+
 /**
  * Replaces port 0 with a free port. Other nodes and clients learn the URL before the API listens, so the port must be
- * known first. If another program takes it in between, the start fails with an error.
+ * known first. It is held meanwhile, because the system could give it to another listener, such as this node's mesh.
  */
-export const withPort = (at: HostPort): Promise<HostPort> => {
-  if (at.port !== 0) return Promise.resolve(at)
-  return new Promise((resolve, reject) => {
-    const server = createServer()
-    server.once('error', reject)
-    server.listen({ host: at.host, port: 0 }, () => {
-      const address = server.address()
-      const port = typeof address === 'object' && address !== null ? address.port : 0
-      server.close(() => resolve({ host: at.host, port }))
-    })
-  })
+export const reservePort = async (at: HostPort): Promise<ReservedPort> => {
+  if (at.port !== 0) return { at, release: () => undefined }
+  const server = createServer((socket) => socket.destroy()).unref()
+  await once(server.listen({ host: at.host, port: 0 }), 'listening')
+  return { at: { host: at.host, port: (server.address() as AddressInfo).port }, release: () => void server.close() }
 }
 
 /** Returns `http.public_url` without trailing slashes. If it is empty, returns the URL of the listen address. */

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import type { Log, Registry, Store } from '@rollcall/core'
 import { backupHeader, createStore, encodeBackup, KEY_FILE } from '@rollcall/data'
 import { auditRecordJson, createGateway, type Gateway } from '@rollcall/gateway'
-import { Authenticator, listenAt, publicUrl, type TokenSource, withPort } from '@rollcall/http'
+import { Authenticator, listenAt, publicUrl, reservePort, type TokenSource } from '@rollcall/http'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
 import { Parts } from '@rollcall/module'
 import type { HostPort, Verifier } from '@rollcall/protocol'
@@ -131,7 +131,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
   const { protocols } = parts
   const { key, mesh, membership, joins } = await createMember(config, { ...common, invitation, protocols, store, at })
 
-  const http = await listenAt('http.listen', config.http.listen, withPort)
+  const { at: http, release } = await listenAt('http.listen', config.http.listen, reservePort)
+  stack.push('reserved port', release)
   const url = publicUrl(config.http.publicUrl, http, config.http.tlsKeyFile === '' ? 'http' : 'https')
 
   at('state')
@@ -184,6 +185,7 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     backup: () => encodeBackup({ header: backupHeader(key.nodeId), key: undefined, pairs: store.snapshot() }),
   })
   stack.push('API', () => gateway.stop())
+  release()
   await listenAt('http.listen', config.http.listen, () => gateway.start(http))
   at('state')
   // Agents can already send heartbeats, so that none is missed while a large index is built.

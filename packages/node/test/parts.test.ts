@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { hostname } from 'node:os'
 import { describe, test } from 'node:test'
 import { PinoLog, PromMetrics, startMetricsServer } from '@rollcall/node'
-import { publicUrl, withPort } from '../../http/src/own-address.ts'
+import { publicUrl, reservePort } from '../../http/src/own-address.ts'
 import { ClosingStack } from '../src/closing-stack.ts'
 
 const lines: string[] = []
@@ -46,9 +48,14 @@ describe('public URL', () => {
   })
 
   test('port 0 is replaced by a free port', async () => {
-    const at = await withPort({ host: '127.0.0.1', port: 0 })
+    const { at, release } = await reservePort({ host: '127.0.0.1', port: 0 })
+    const other = createServer().unref()
+    await assert.rejects(once(other.listen(at), 'listening'), /EADDRINUSE/)
+    release()
+    await once(other.listen(at), 'listening')
+    other.close()
     assert.ok(at.port > 0)
-    assert.deepEqual(await withPort({ host: 'a', port: 7 }), { host: 'a', port: 7 })
+    assert.deepEqual((await reservePort({ host: 'a', port: 7 })).at, { host: 'a', port: 7 })
   })
 })
 
