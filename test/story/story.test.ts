@@ -586,6 +586,10 @@ test('the story', async (t) => {
     const keyUses = () => [...hook.seen.keyUses.values()]
     const own = await operator('token', 'mint', '--cluster', '--scope', 'admin', '--note', 'backup job', '-q')
     await until(60_000, 'its alert', async () => keyUses().some(({ text }) => text.includes(clusterTokenId(own))))
+    // The alert of a new member is held back for 10 s, so that of step 13 may still be on its way.
+    await until(60_000, 'the alert of the fourth node', async () =>
+      keyUses().some(({ text }) => text.includes(`new member, ${cluster.node(3).name}`)),
+    )
     const ids = async () =>
       (await nodes[0].ask('/v1/services')).services.map(({ service_id: id }) => id ?? assert.fail())
     const [idsBefore, usesBefore] = [await ids(), keyUses().length]
