@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -133,14 +133,12 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
     )
     assert.match(answer.stdout, /refund 12 EUR/)
 
-    // As released, an instance needs only the secret.
-    mkdirSync(desk.path('.data'))
-    symlinkSync(data, desk.path('.data', 'cluster'))
+    // As released, an instance needs only the secret, wherever the data folder is.
     const ROLLCALL_SERVICE = readFileSync(join(data, 'checkout.secret'), 'utf8')
     const words = [ROLLCALL, 'run', '--no-detect', '--url', node.ROLLCALL_REGISTRY_URL]
     const instance = spawn(process.execPath, words, {
       cwd: desk.home,
-      env: { ...desk.environment, ...node, ROLLCALL_SERVICE },
+      env: { ...desk.environment, ...node, ROLLCALL_SERVICE, TMPDIR: tmpdir() },
     })
     started.push(instance)
     await lists(port, SHOP.with(0, 'demo/checkout healthy 4'))

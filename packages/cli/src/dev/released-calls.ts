@@ -1,6 +1,8 @@
 /** Commands of the demo that were released without a token, when its shop belonged to no team. Scripts with them still work. */
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import type { ServiceDetail } from '@rollcall/client'
 import { isLoopback } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
@@ -29,10 +31,26 @@ export const isReleasedCall = (
   tool !== REFUSED_TOOL &&
   mayBeDemo(context)
 
-/** `ROLLCALL_SERVICE=$(cat .data/cluster/checkout.secret) rollcall run` gets the token that lies beside that secret. */
+/** The file that names the data folder of the running demo which has this secret. */
+const pointerOf = (secret: string): string =>
+  join(tmpdir(), `rollcall-dev-${createHash('sha256').update(secret).digest('hex')}`)
+
+/** Lets `withDemoToken` find the folder until this process ends. */
+export const pointToDemo = (secret: string, dataDir: string): void => {
+  try {
+    writeFileSync(pointerOf(secret), resolve(dataDir), { flag: 'wx', mode: 0o600 })
+    process.once('exit', () => rmSync(pointerOf(secret), { force: true }))
+  } catch {
+    // The demo also runs without a temporary folder, and the commands that it prints name their token.
+  }
+}
+
+/** `ROLLCALL_SERVICE=$(cat DATA/checkout.secret) rollcall run` gets the token that lies beside that secret. */
 export const withDemoToken = (context: Context): Context => {
-  const [secret, file] = [context.environment.ROLLCALL_SERVICE?.trim(), join(DEFAULT_DATA, SECRET_FILE)]
-  const tokenFile = tokenFileOf(DEFAULT_DATA, 'checkout')
-  const isDemo = secret && existsSync(tokenFile) && existsSync(file) && readFileSync(file, 'utf8').trim() === secret
+  const secret = context.environment.ROLLCALL_SERVICE?.trim()
+  if (!secret) return context
+  const dataDir = existsSync(pointerOf(secret)) ? readFileSync(pointerOf(secret), 'utf8') : DEFAULT_DATA
+  const [file, tokenFile] = [join(dataDir, SECRET_FILE), tokenFileOf(dataDir, 'checkout')]
+  const isDemo = existsSync(tokenFile) && existsSync(file) && readFileSync(file, 'utf8').trim() === secret
   return isDemo && mayBeDemo(context) ? context.with({ tokenFile }) : context
 }
