@@ -185,7 +185,7 @@ export function partOf(path: string): 'quick' | 'main' | 'oldest' | 'seeds' | 'f
   if (isQuick(path)) return 'quick'
   if (LONG_RUN.includes(path)) return 'faults'
   if (ON_OLDEST_NODE.includes(path)) return 'oldest'
-  return /^packages\/(search|simulator)\//.test(path) ? 'seeds' : 'main'
+  return isPure(path) ? 'seeds' : 'main'
 }
 
 export const isDelicate = (path: string): boolean => DELICATE_TESTS.test(path)
