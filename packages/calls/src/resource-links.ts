@@ -1,5 +1,5 @@
 /** Remembers which service has given a caller a link to a resource. At `/mcp`, a request to read it names only the URI. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { Principal } from '@rollcall/core'
 import type { ServiceId } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
@@ -7,8 +7,7 @@ import { LruMap } from '@rollcall/utils'
 const LINKS_MAX = 50_000
 
 /** Peers learn neither the URI nor the caller from it. */
-export const linkKey = ({ subject }: Principal, uri: string): string =>
-  createHash('sha256').update(`${subject} ${uri}`).digest('base64')
+export const linkKey = ({ subject }: Principal, uri: string): string => hash('sha256', `${subject} ${uri}`, 'base64')
 
 export class ResourceLinks {
   readonly #services = new LruMap<string, ServiceId>(LINKS_MAX)

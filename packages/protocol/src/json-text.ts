@@ -61,9 +61,9 @@ export const withTextAt = (text: string, [step, ...rest]: readonly string[], val
   const last = members.findLast(([name]) => name === step)
   if (step === undefined || (last === undefined && value === undefined)) return text
   const next = rest.length === 0 ? value : withTextAt(last?.[1] ?? '{}', rest, value)
-  const changed: readonly Member[] = next === undefined ? [] : [[step, next]]
-  if (last === undefined) return objectText([...members, ...changed])
-  return objectText(members.flatMap((member) => (member === last ? changed : member[0] === step ? [] : [member])))
+  if (next === undefined) return objectText(members.filter(([name]) => name !== step))
+  const kept = members.filter((member) => member === last || member[0] !== step)
+  return objectText(last === undefined ? [...kept, [step, next]] : kept.with(kept.indexOf(last), [step, next]))
 }
 
 /** Changes the strings of a text, but not the names of its members. `change` also gets the latest of those names. */

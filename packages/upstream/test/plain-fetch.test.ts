@@ -19,3 +19,28 @@ test('a damaged compressed answer fails only its reader, also if it is read late
   for (const _ of damaged) assert.equal(await text((await get('/whole')).text()), 'the text')
   for (const response of damaged) await assert.rejects(text(response.text()), /unexpected end of file/)
 })
+
+test('an answer has the same text whether it arrives with its head or later, and its connection is used again', async (t) => {
+  const bytes = Buffer.from('\uFEFFSøren')
+  const ports = new Set()
+  let sendRest = () => undefined
+  const server = createServer(({ url, socket }, response) => {
+    ports.add(socket.remotePort)
+    if (url !== '/late') return response.end(url === '/empty' ? '' : bytes)
+    response.write(bytes.subarray(0, 5))
+    sendRest = () => response.end(bytes.subarray(5))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const read = async (path) => {
+    const response = await plainFetch(new URL(`http://127.0.0.1:${server.address().port}${path}`), {}, DIRECT)
+    if (path === '/late') sendRest()
+    const body = await text(response.text())
+    await new Promise(setImmediate)
+    return body
+  }
+
+  const bodies = [await read('/whole'), await read('/empty'), await read('/late'), await read('/whole')]
+  assert.deepEqual(bodies, ['Søren', '', 'Søren', 'Søren'])
+  assert.equal(ports.size, 1)
+})

@@ -1,6 +1,6 @@
 /** A line of the log of calls, as it is stored and sent to peers. It has neither arguments nor results. */
 import type { Registry } from '@rollcall/core'
-import { foldText, fromUtf8, parseDeveloperId, parseJsonObject, utf8, WALL_MS_MAX } from '@rollcall/protocol'
+import { foldText, fromUtf8, parseDeveloperId, parseJsonObject, WALL_MS_MAX } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
 
@@ -116,7 +116,7 @@ export const titleIn = ({ cluster, names }: Registry, line: Pick<Line, 'team' | 
   return team === undefined ? line.service : `${team}/${line.service}`
 }
 
-export const toBytes = (value: object): Uint8Array => utf8(JSON.stringify(value))
+export const toBytes = (value: object): Uint8Array => Buffer.from(JSON.stringify(value))
 
 export const fromBytes = <Schema extends TSchema>(schema: Schema, bytes: Uint8Array): Static<Schema> | undefined => {
   const value: unknown = parseJsonObject(fromUtf8(bytes) ?? '')

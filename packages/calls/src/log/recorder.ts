@@ -98,6 +98,12 @@ const refusalIn = (failure: Failure | undefined): string => {
   return scope === undefined ? String(rule) : 'missing_scope'
 }
 
+/** Finding the address parses a URL, which is too slow for each call. */
+const addresses = new WeakMap<EntityView['record'], string>()
+
 /** Replicas on different machines can have the same local address, or none. */
-const instanceNameOf = (entity: EntityView): string =>
-  `${cutText(addressOf(entity.record), NAME_CHARS_MAX) || 'a process'} at ${watcherNameOf(entity)}`
+const instanceNameOf = (entity: EntityView): string => {
+  const address = addresses.get(entity.record) ?? cutText(addressOf(entity.record), NAME_CHARS_MAX)
+  addresses.set(entity.record, address)
+  return `${address || 'a process'} at ${watcherNameOf(entity)}`
+}

@@ -110,9 +110,24 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
   reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
   const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
   const trace = traceIn(message.params._meta) ?? traceIn(request.headers)
-  const asker = { caller, sees: modelOf(call).sees, trace, address, tag, window, isModel: true, signal: leaving.signal }
+  const [{ sees }, { signal }, requestId] = [modelOf(call), leaving, request.id]
   return writeAnswer(call, message, (onProgress) =>
-    mcp.respond({ context, request, message, tools, onProgress, requestId: request.id, ...asker }),
+    mcp.respond({
+      context,
+      request,
+      message,
+      tools,
+      onProgress,
+      requestId,
+      caller,
+      sees,
+      trace,
+      address,
+      tag,
+      window,
+      isModel: true,
+      signal,
+    }),
   )
 }
 

@@ -198,15 +198,12 @@ export class McpClient {
 
   #withOwnIds(request: McpMessage): McpMessage {
     const id = ++this.#lastId
-    const added = {
-      ...(objectAt(request.params, '_meta').progressToken !== undefined && { progressToken: id }),
-      ...(this.#greeting?.isStateless === true &&
-        !isStateless(request) &&
-        statelessMeta(this.#roots ? { roots: {} } : {})),
-    }
-    const message = changedMessage(request, ['id'], String(id))
-    if (Object.keys(added).length === 0) return message
-    const meta = new Map([...membersIn(textAt(request.text, 'params', '_meta')), ...membersIn(JSON.stringify(added))])
+    let message = changedMessage(request, ['id'], String(id))
+    if (objectAt(request.params, '_meta').progressToken !== undefined)
+      message = changedMessage(message, ['params', '_meta', 'progressToken'], String(id))
+    if (this.#greeting?.isStateless !== true || isStateless(request)) return message
+    const added = membersIn(JSON.stringify(statelessMeta(this.#roots ? { roots: {} } : {})))
+    const meta = new Map([...membersIn(textAt(message.text, 'params', '_meta')), ...added])
     return changedMessage(message, ['params', '_meta'], objectText([...meta]))
   }
 

@@ -60,6 +60,7 @@ export class Fetcher {
   /** How a request differed from the configured one. */
   warning: string | undefined
   readonly #options: FetcherOptions
+  #parsedUrl: URL | undefined
 
   constructor(url: string, options: FetcherOptions) {
     this.url = dialable(url)
@@ -97,7 +98,8 @@ export class Fetcher {
 
   async #follow(first: string, init: PlainRequest, how: How, own: HeaderMap = {}): Promise<PlainResponse> {
     const secrets = Object.entries(own)
-    const start = new URL(this.url)
+    this.#parsedUrl ??= new URL(this.url)
+    const start = this.#parsedUrl
     const cookies = new RedirectCookies()
     let at = first === this.url ? start : new URL(first)
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {

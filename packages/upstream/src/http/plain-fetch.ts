@@ -54,10 +54,19 @@ export class PlainResponse {
   /** Yields the body without a byte order mark. */
   async *text(): AsyncGenerator<string> {
     let isFirst = true
-    for await (const piece of this.#body.setEncoding('utf8') as AsyncIterable<string>) {
+    for await (const piece of this.#pieces()) {
       yield isFirst ? piece.replace(/^\uFEFF/, '') : piece
       isFirst = false
     }
+  }
+
+  /** A short body arrives together with its head, and setting up the iterator of a stream would cost more than reading it. */
+  #pieces(): AsyncIterable<string> | readonly string[] {
+    const body = this.#body
+    if (body !== this.#message || !this.#message.complete || body.destroyed) return body.setEncoding('utf8')
+    const bytes: Buffer | null = body.read()
+    body.resume()
+    return bytes === null ? [] : [bytes.toString()]
   }
 
   /** A connection whose answer has arrived whole can be used again. */

@@ -89,7 +89,20 @@ const exchange = (url: URL, outgoing: HttpRequest, way: RequestOptions): Promise
     const { method = 'GET', headers, body, signal, idleMs, onConnect } = outgoing
     signal?.throwIfAborted()
     const send = (way.protocol ?? url.protocol) === 'https:' ? httpsRequest : httpRequest
-    const request = send(url, { method, headers, timeout: idleMs, maxHeaderSize: HEADER_BYTES_MAX, ...way })
+    // Given the URL itself, Node would make an object that is slow to copy, and copy it four times.
+    const { protocol, hostname, port, path, auth } = urlToHttpOptions(url)
+    const request = send({
+      protocol,
+      hostname,
+      port,
+      path,
+      auth,
+      method,
+      headers,
+      timeout: idleMs,
+      maxHeaderSize: HEADER_BYTES_MAX,
+      ...way,
+    })
     let answer: IncomingMessage | undefined
     const abort = (): void => void (answer ?? request).destroy(signal?.reason)
     signal?.addEventListener('abort', abort)
