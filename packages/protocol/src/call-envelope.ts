@@ -62,8 +62,14 @@ const REQUEST_HEADER = /^(?:accept|last-event-id|trace(?:parent|state)|mcp-(?:pr
 /** A server's `WWW-Authenticate` would send the caller's login elsewhere, and its cookies would be those of the node. */
 const ANSWER_HEADER = /^(?:content-type|allow|retry-after|mcp-protocol-version)$/
 
-const only = (pattern: RegExp, headers: object): Headers =>
-  Object.fromEntries(Object.entries(headers).filter(([name, value]) => pattern.test(name) && typeof value === 'string'))
+const only = (pattern: RegExp, headers: object): Headers => {
+  const kept: Record<string, string> = {}
+  for (const name of Object.keys(headers)) {
+    const value: unknown = pattern.test(name) && Reflect.get(headers, name)
+    if (typeof value === 'string') kept[name] = value
+  }
+  return kept
+}
 
 export const carriedRequestHeaders = (headers: object): Headers => only(REQUEST_HEADER, headers)
 export const carriedAnswerHeaders = (headers: object): Headers => only(ANSWER_HEADER, headers)

@@ -5,7 +5,10 @@ import {
   decodedHeader,
   errorTo,
   HANDSHAKE_VERSION,
+  isJsonObject,
   isRequest,
+  type Json,
+  MCP_META,
   type McpMessage,
   quoteText,
   RPC_CODE,
@@ -24,10 +27,28 @@ const rejection = (statusCode: number, ...error: Parameters<typeof errorTo>): Re
   body: errorTo(...error),
 })
 
+const isNumberOrText = (value: Json | undefined): boolean => typeof value === 'string' || Number.isSafeInteger(value)
+
+/** True only for a request with a handshake that the library accepts. It would first try each as a result and as an error. */
+export const isUsualRequest = ({ value, method, params }: McpMessage, version = HANDSHAKE_VERSION): boolean => {
+  const { _meta: meta = {} } = params
+  return (
+    Object.keys(value).length === 4 &&
+    value.jsonrpc === '2.0' &&
+    isNumberOrText(value.id) &&
+    method !== undefined &&
+    isJsonObject(value.params) &&
+    isJsonObject(meta) &&
+    (meta.progressToken === undefined || isNumberOrText(meta.progressToken)) &&
+    !Object.keys(meta).some((name) => name.startsWith(MCP_META)) &&
+    SUPPORTED_PROTOCOL_VERSIONS.includes(version)
+  )
+}
+
 /** @param message undefined if the body is no JSON object. */
 export const rejectionOf = (message: McpMessage | undefined, headers: Headers): Rejection | undefined => {
   const { accept = '', 'mcp-protocol-version': version, 'mcp-method': method } = headers
-  if (message !== undefined) {
+  if (message !== undefined && !isUsualRequest(message, version)) {
     const route = classifyInboundRequest({
       httpMethod: 'POST',
       body: message.value,
