@@ -60,14 +60,10 @@ export const HOSTS = {
     file: (home) => join(home, '.codex/config.toml'),
     prepare: (_, __, url) => {
       const settings = [
-        ...[
-          'model="scripted"',
-          'model_provider="scripted"',
-          'check_for_update_on_startup=false',
-          'analytics.enabled=false',
-          // Otherwise its first turn waits one second for a server, which a busy machine exceeds.
-          'mcp_optional_startup_grace_ms=30000',
-        ],
+        'model="scripted"',
+        'model_provider="scripted"',
+        'check_for_update_on_startup=false',
+        'analytics.enabled=false',
         `model_providers.scripted={name="scripted",base_url="${url}/v1",wire_api="responses"}`,
       ]
       const flags = ['--skip-git-repo-check', '--dangerously-bypass-approvals-and-sandbox']

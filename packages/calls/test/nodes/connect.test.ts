@@ -158,6 +158,15 @@ test('--write only adds lines to a file, whatever its comments, line ends and nu
   }
 })
 
+test('--write makes Codex wait for the bridge, unless the person has chosen a time', async () => {
+  const wait = 'mcp_optional_startup_grace_ms'
+  const { text } = await edited('config.toml', '#:schema codex.json\n[tools]\nweb = true\n')
+  assert.ok(text.startsWith(`#:schema codex.json\n${wait} = 5000\n\n[tools]\n`), text)
+  assert.equal(parseToml((await edited('config.toml', `${wait} = 0\n`)).text, '')[wait], 0)
+  const { stderr } = await cluster.command('connect codex --write', { HOME: newHome(), ROLLCALL_TOKEN: support })
+  assert.match(stderr, /Codex waits up to 5 s/)
+})
+
 test('--write replaces how an earlier entry reaches the node, and keeps its other settings', async () => {
   const toml = await edited(
     'config.toml',

@@ -101,7 +101,7 @@ const addEntries = async (
   // Imported on demand: other commands start faster without the parsers.
   const { writeEntries } = await import('../connect/write.ts')
   const wanted = services.map(({ entry, team, name }) => ({ name: entry, service: `${team}/${name}` }))
-  const { file, entries, tokenFile } = writeEntries(
+  const { file, entries, tokenFile, note } = writeEntries(
     context,
     editor,
     wanted.length > 0 ? wanted : [{ name: 'rollcall' }],
@@ -125,7 +125,7 @@ const addEntries = async (
       ),
       `${EDITORS[editor].title} reaches ${registries.urls.join(', ')} ${credential}; restart it if it is running`,
     ],
-    notes: registries.urls.length === 1 ? [ONE_NODE] : [],
+    notes: [...(note ? [note] : []), ...(registries.urls.length === 1 ? [ONE_NODE] : [])],
   })
   if (tokenFile === undefined && !login?.ok) context.warn(missing)
 }

@@ -38,13 +38,23 @@ export const withEntry = (file: EditorFile, name: string, changes: JsonObject): 
   const entry = objectAt(before, table, name)
   const needed = Object.entries(changes).filter(([key, value]) => !isDeepStrictEqual(entry[key], value))
   if (needed.length === 0) return text
-  const eol = text.includes('\r\n') ? '\r\n' : '\n'
-  const edited = (isToml(file) ? editToml : editJson)(text, [table, name], Object.fromEntries(needed), eol)
+  const edited = (isToml(file) ? editToml : editJson)(text, [table, name], Object.fromEntries(needed), lineEndOf(text))
   // A layout that the editing does not expect, such as a name that occurs twice, must never damage the file.
   const expected = { ...before, [table]: { ...objectAt(before, table), [name]: { ...entry, ...changes } } }
   if (reads({ ...file, text: edited }, JSON.parse(JSON.stringify(expected)))) return edited
   throw new UsageError(`${file.path}: "${table}" is written in a form that this command cannot change safely`)
 }
+
+/** Returns the text of a TOML file with a setting at its top, unless the person has chosen a value. */
+export const withSetting = (file: EditorFile, name: string, value: number): string => {
+  const { text } = file
+  if (Object.hasOwn(contentOf(file), name)) return text
+  // Editors look for the schema of a file in its first line.
+  const at = /^#:schema.*\r?\n/.exec(text)?.[0].length ?? 0
+  return `${text.slice(0, at)}${name} = ${value}${lineEndOf(text).repeat(2)}${text.slice(at)}`
+}
+
+const lineEndOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n')
 
 const reads = (file: EditorFile, expected: Json): boolean => {
   try {

@@ -11,7 +11,7 @@ import { clusterOptions, ownNode, ownScript } from '../bridge/own-command.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import { contentOf, type EditorFile, withEntry } from './edit.ts'
+import { contentOf, type EditorFile, withEntry, withSetting } from './edit.ts'
 import { ownFileOf, programMembers, REACHING, variablesMemberOf } from './own-files.ts'
 
 export interface Wanted {
@@ -26,12 +26,20 @@ export interface Written {
   readonly entries: readonly { readonly name: string; readonly change: 'added' | 'changed' | 'unchanged' }[]
   /** The file from which the entries read a token. Without one, they use the login. */
   readonly tokenFile: string | undefined
+  /** Says what else has changed in the file. */
+  readonly note: string | undefined
 }
 
 const OWNER_ONLY = 0o600
 const BYTE_ORDER_MARK = /^\uFEFF/
 /** The command may need these to reach a node, and many editors start a server without the variables of the shell. */
 const NETWORK_VARIABLE = /^(?:NODE_EXTRA_CA_CERTS|NODE_USE_SYSTEM_CA|(?:HTTPS?|NO)_PROXY)$/i
+/**
+ * Codex begins without the tools of a server that takes more than a second to start, and does not say so. Marking our entry as
+ * `required` would make it wait too, but then Codex would not start while the cluster is down.
+ */
+const CODEX_WAIT = { name: 'mcp_optional_startup_grace_ms', ms: 5_000 }
+const CODEX_NOTE = `Also set ${CODEX_WAIT.name}, so that Codex waits up to ${CODEX_WAIT.ms / 1_000} s for its servers to start.`
 
 /** @throws UsageError or CommandError, and has then changed no file of the editor. */
 export const writeEntries = (context: Context, editor: EditorName, wanted: readonly Wanted[]): Written => {
@@ -51,9 +59,10 @@ export const writeEntries = (context: Context, editor: EditorName, wanted: reado
     })
     if (token && tokenFile && context.tokenFile === undefined)
       write(tokenFile, `${withoutTeamKey(token)}\n`, OWNER_ONLY)
-    if (entries.some(({ change }) => change !== 'unchanged'))
-      write(target, (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + file.text, mode)
-    return { file: path, entries, tokenFile }
+    const isChanged = entries.some(({ change }) => change !== 'unchanged')
+    const edited = isChanged && editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
+    if (isChanged) write(target, (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited, mode)
+    return { file: path, entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
   } catch (cause) {
     const reason = cause instanceof UsageError ? cause.message : `cannot change ${path}: ${reasonOf(cause)}`
     throw new CommandError({
