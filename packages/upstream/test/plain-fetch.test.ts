@@ -26,6 +26,7 @@ test('an answer has the same text whether it arrives with its head or later, and
   let sendRest = () => undefined
   const server = createServer(({ url, socket }, response) => {
     ports.add(socket.remotePort)
+    if (url === '/chunks') return response.write(bytes.subarray(0, 5), () => response.end(bytes.subarray(5)))
     if (url !== '/late') return response.end(url === '/empty' ? '' : bytes)
     response.write(bytes.subarray(0, 5))
     sendRest = () => response.end(bytes.subarray(5))
@@ -35,6 +36,8 @@ test('an answer has the same text whether it arrives with its head or later, and
   const read = async (path) => {
     const response = await plainFetch(new URL(`http://127.0.0.1:${server.address().port}${path}`), {}, DIRECT)
     if (path === '/late') sendRest()
+    // A further answer gives both chunks the time to arrive before they are read.
+    if (path === '/chunks') await fetch(`http://127.0.0.1:${server.address().port}/other`).then((other) => other.text())
     const body = await text(response.text())
     await new Promise(setImmediate)
     return body
@@ -43,4 +46,5 @@ test('an answer has the same text whether it arrives with its head or later, and
   const bodies = [await read('/whole'), await read('/empty'), await read('/late'), await read('/whole')]
   assert.deepEqual(bodies, ['Søren', '', 'Søren', 'Søren'])
   assert.equal(ports.size, 1)
+  assert.equal(await read('/chunks'), 'Søren')
 })

@@ -64,7 +64,8 @@ export class PlainResponse {
   #pieces(): AsyncIterable<string> | readonly string[] {
     const body = this.#body
     if (body !== this.#message || !this.#message.complete || body.destroyed) return body.setEncoding('utf8')
-    const bytes: Buffer | null = body.read()
+    // Without a size, Node 26 returns only the first chunk.
+    const bytes: Buffer | null = body.read(body.readableLength)
     body.resume()
     return bytes === null ? [] : [bytes.toString()]
   }
