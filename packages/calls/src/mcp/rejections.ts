@@ -29,7 +29,10 @@ const rejection = (statusCode: number, ...error: Parameters<typeof errorTo>): Re
 
 const isNumberOrText = (value: Json | undefined): boolean => typeof value === 'string' || Number.isSafeInteger(value)
 
-/** True only for a request with a handshake that the library accepts. It would first try each as a result and as an error. */
+/**
+ * A shortcut for `classifyInboundRequest`, which is slow because it first tries each message as a result and as an error. True only
+ * where that would answer `legacy`: for a request of a revision with a handshake, which has only jsonrpc, id, method and params.
+ */
 export const isUsualRequest = ({ value, method, params }: McpMessage, version = HANDSHAKE_VERSION): boolean => {
   const { _meta: meta = {} } = params
   return (

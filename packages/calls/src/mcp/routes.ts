@@ -111,6 +111,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
   const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
   const trace = traceIn(message.params._meta) ?? traceIn(request.headers)
   const [{ sees }, { signal }, requestId] = [modelOf(call), leaving, request.id]
+  // One literal, because V8 is slow to spread an object into it.
   return writeAnswer(call, message, (onProgress) =>
     mcp.respond({
       context,

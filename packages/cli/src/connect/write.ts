@@ -59,9 +59,9 @@ export const writeEntries = (context: Context, editor: EditorName, wanted: reado
     })
     if (token && tokenFile && context.tokenFile === undefined)
       write(tokenFile, `${withoutTeamKey(token)}\n`, OWNER_ONLY)
-    const isChanged = entries.some(({ change }) => change !== 'unchanged')
-    const edited = isChanged && editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
-    if (isChanged) write(target, (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited, mode)
+    const edited = editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
+    const whole = (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited
+    if (whole !== text) write(target, whole, mode)
     return { file: path, entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
   } catch (cause) {
     const reason = cause instanceof UsageError ? cause.message : `cannot change ${path}: ${reasonOf(cause)}`

@@ -35,21 +35,26 @@ export const isReleasedCall = (
 const pointerOf = (secret: string): string =>
   join(tmpdir(), `rollcall-dev-${createHash('sha256').update(secret).digest('hex')}`)
 
+/** The pointer only saves an option, so a temporary folder that is closed to us must stop nothing. */
+const ifPossible = <T>(work: () => T): T | undefined => {
+  try {
+    return work()
+  } catch {
+    return undefined
+  }
+}
+
 /** Lets `withDemoToken` find the folder until this process ends. */
 export const pointToDemo = (secret: string, dataDir: string): void => {
-  try {
-    writeFileSync(pointerOf(secret), resolve(dataDir), { flag: 'wx', mode: 0o600 })
-    process.once('exit', () => rmSync(pointerOf(secret), { force: true }))
-  } catch {
-    // The demo also runs without a temporary folder, and the commands that it prints name their token.
-  }
+  ifPossible(() => writeFileSync(pointerOf(secret), resolve(dataDir), { flag: 'wx', mode: 0o600 }))
+  process.once('exit', () => ifPossible(() => rmSync(pointerOf(secret))))
 }
 
 /** `ROLLCALL_SERVICE=$(cat DATA/checkout.secret) rollcall run` gets the token that lies beside that secret. */
 export const withDemoToken = (context: Context): Context => {
   const secret = context.environment.ROLLCALL_SERVICE?.trim()
   if (!secret) return context
-  const dataDir = existsSync(pointerOf(secret)) ? readFileSync(pointerOf(secret), 'utf8') : DEFAULT_DATA
+  const dataDir = ifPossible(() => readFileSync(pointerOf(secret), 'utf8')) ?? DEFAULT_DATA
   const [file, tokenFile] = [join(dataDir, SECRET_FILE), tokenFileOf(dataDir, 'checkout')]
   const isDemo = existsSync(tokenFile) && existsSync(file) && readFileSync(file, 'utf8').trim() === secret
   return isDemo && mayBeDemo(context) ? context.with({ tokenFile }) : context
