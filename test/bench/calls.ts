@@ -18,7 +18,12 @@ import { editors } from './editors/editors.ts'
 
 export const calls = [
   { name: 'calls', what: 'calls of a tool through two nodes and a watcher, beside direct ones', run: speed },
-  { name: 'gateways', what: 'calls through one node, beside direct ones and those through mcpproxy-go', run: gateways },
+  {
+    name: 'gateways',
+    argument: 'VERSION',
+    what: 'calls through one node, beside direct ones, other gateways and a release',
+    run: gateways,
+  },
   {
     name: 'call-cost',
     argument: 'VERSION',

@@ -1,17 +1,17 @@
 /**
- * The same call directly, through one node and a watcher of the bundle, and through mcpproxy-go. Each caller of rollcall has a token of
- * its own, the service has rules and is under approval, and the node logs each call. The ways take short turns.
+ * The same call directly, through other gateways, and through one node and a watcher, of the checkout and of a release. Each caller of
+ * rollcall has a token of its own, the service has rules and is under approval, and the node logs each call. The ways take short turns.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { until } from '../../e2e/support/wait.ts'
-import { withBundle } from '../bundles.ts'
+import { withBothBundles } from '../bundles.ts'
 import { cpuMicrosOf, residentBytesOfTree } from '../cpu.ts'
 import { runLanes } from '../load/rivals/lane.ts'
 import { median } from '../ratios.ts'
 import { leanCaller } from './lean-client.ts'
-import { startMcpproxy } from './mcpproxy.ts'
+import { startMcpproxy, startThinProxy } from './other-gateways.ts'
 import { onStage } from './stage.ts'
 
 const SERVER = fileURLToPath(new URL('tool-server.ts', import.meta.url))
@@ -28,7 +28,8 @@ export const UNLIMITED = [
   'relay.agent_calls_per_minute=0',
 ]
 const ECHO = { name: 'echo', arguments: { text: 'hi' } }
-const [DIRECT, RIVAL] = ['directly', 'mcpproxy-go']
+const [DIRECT, BARE, THIN, MCPPROXY] = ['directly', 'two bare proxies', 'the thin proxy', 'mcpproxy-go']
+const OTHER_GATEWAYS = { [THIN]: startThinProxy, [MCPPROXY]: startMcpproxy }
 
 export const startToolServer = async ({ program }, size) => {
   const port = await freePort()
@@ -73,20 +74,25 @@ const offer = async ({ urls: [url], operator, env, watch }, servers) => {
 const bareWayTo = async ({ program }, server) => {
   const ports = [await freePort(), await freePort(), new URL(server.url).port].map(String)
   const [first, second] = [0, 1].map((at) => program([BARE_PROXY, ports[at], ports[at + 1]]).pid)
-  return { name: 'two bare proxies', url: `http://127.0.0.1:${ports[0]}/mcp`, params: ECHO, pids: { first, second } }
+  return { name: BARE, url: `http://127.0.0.1:${ports[0]}/mcp`, params: ECHO, pids: { first, second } }
 }
 
-const waysTo = (server, node, watcher, rival) => {
-  const ours = { pids: { node: node.pid, watcher: watcher.pid, server: server.pid }, isOurs: true }
-  const upstream = { name: 'call_tool_write', arguments: { name: `${server.name}:echo`, args_json: '{"text":"hi"}' } }
+const waysThrough = ({ node, watcher, tokens, suffix }, server) => {
+  const common = { pids: { node: node.pid, watcher: watcher.pid, server: server.pid }, tokens, isOurs: suffix === '' }
   return [
-    { name: DIRECT, url: server.url, params: ECHO, pids: { server: server.pid } },
-    { name: 'call_tool', ...callToolAt(node.url, server.name), ...ours },
-    { name: 'own address', url: `${node.url}/mcp/bench/${server.name}`, params: ECHO, ...ours },
-    ...(rival
-      ? [{ name: RIVAL, url: rival.url, params: upstream, pids: { gateway: rival.pid, server: server.pid } }]
-      : []),
+    { name: `call_tool${suffix}`, ...callToolAt(node.url, server.name), ...common },
+    { name: `own address${suffix}`, url: `${node.url}/mcp/bench/${server.name}`, params: ECHO, ...common },
   ]
+}
+
+const otherWaysTo = async ({ desk }, server, say) => {
+  const ways = []
+  for (const [name, start] of Object.entries(OTHER_GATEWAYS)) {
+    const gateway = await start(desk.path(`${name} ${server.name}`), server, ECHO)
+    if (gateway === undefined) say(`${name}: skipped, not installed`)
+    else ways.push({ name, ...gateway, pids: { gateway: gateway.pid, server: server.pid } })
+  }
+  return ways
 }
 
 /** Work that a gateway has put off, such as its log, must not slow down the next way. */
@@ -113,64 +119,86 @@ const takeTurn = async (way, total) => {
 const measureRound = async (ways) => {
   const totals = ways.map(() => ({ answered: 0, seconds: 0, times: [], micros: [] }))
   for (let turn = 0; turn < TURNS; turn++) for (const [at, way] of ways.entries()) await takeTurn(way, totals[at])
-  const figuresOf = ({ answered, seconds, times, micros }) => ({
+  const figuresOf = ({ answered, seconds, times, micros }, { pids }) => ({
     rate: answered / seconds,
     ms: median(times),
     cpuMs: micros.map((sum) => sum / 1_000 / (answered + times.length)),
+    mib: Object.values(pids).map((pid) => residentBytesOfTree(pid) / 2 ** 20),
   })
-  return Object.fromEntries(ways.map(({ name }, at) => [name, figuresOf(totals[at])]))
+  return Object.fromEntries(ways.map((way, at) => [way.name, figuresOf(totals[at], way)]))
 }
 
-const figuresOfWay = ({ name, pids, isOurs }, size, rounds) => {
+const figuresOfWay = ({ name, pids, isOurs }, { size, rounds, version }) => {
   const row = (what, unit, read, goal) => ({
     what,
     unit,
     value: median(rounds.map((all) => read(all[name], all))),
     goal,
   })
-  const isCompared = isOurs && RIVAL in rounds[0]
+  const ratio = (what, other, read, goal) =>
+    isOurs && other in rounds[0] && row(`… ${what} ${other}`, '×', (own, all) => read(own) / read(all[other]), goal)
+  const [rateOf, timeOf, memoryOf] = [({ rate }) => rate, ({ ms }) => ms, ({ mib: [node, watcher] }) => node + watcher]
   return [
-    row(`${size} tools, ${name}: calls`, '/s', ({ rate }) => rate),
-    isCompared && row(`… to ${RIVAL}`, '×', ({ rate }, all) => rate / all[RIVAL].rate, { is: 'at least', value: 3 }),
-    row('… one call, p50', 'ms', ({ ms }) => ms),
-    name !== DIRECT &&
-      row('… to a direct one', '×', ({ ms }, all) => ms / all[DIRECT].ms, isOurs && { is: 'at most', value: 3 }),
+    row(`${size} tools, ${name}: calls`, '/s', rateOf),
+    ratio('to', THIN, rateOf, { is: 'at least', value: 0.7 }),
+    ratio('to', MCPPROXY, rateOf, { is: 'at least', value: 3 }),
+    ratio('to', `${name} of ${version}`, rateOf, { is: 'at least', value: 1 }),
+    row('… one call, p50', 'ms', timeOf),
+    ratio('to', BARE, timeOf, { is: 'at most', value: 1.6 }),
     ...Object.keys(pids).map((who, at) => row(`… CPU time of the ${who}`, 'ms', ({ cpuMs }) => cpuMs[at])),
+    ...Object.keys(pids).map(
+      (who, at) => who !== 'server' && row(`… memory of the ${who}`, 'MiB', ({ mib }) => mib[at]),
+    ),
+    ratio('both, to', `${name} of ${version}`, memoryOf, { is: 'at most', value: 0.7 }),
   ].filter(Boolean)
 }
 
-const compare = async (stage, { quick, say }) => {
-  const servers = await Promise.all(SIZES.map((size) => startToolServer(stage, size)))
-  const [node, watcher] = [stage.cluster.node(0), await offer(stage, servers)]
-  const tokens = await Promise.all(Array.from({ length: CALLERS }, stage.mint))
-  const figures = []
+const warmUp = async (way, quick) => {
+  way.lanes = []
+  for (let at = 0; at < CALLERS; at++)
+    way.lanes.push((await until(60_000, way.name, () => leanCaller({ ...way, token: way.tokens?.[at] }))).value)
+  // V8 needs some thousand calls to compile the code. Go is compiled already.
+  await runLanes(way.lanes, way.name in OTHER_GATEWAYS || quick ? 3 : 20, 5_000)
+}
+
+const compare = async ([ours, theirs], { argument: version, quick, say }) => {
+  const servers = await Promise.all(SIZES.map((size) => startToolServer(ours, size)))
+  const sideOf = async (stage, suffix) => ({
+    suffix,
+    node: stage.cluster.node(0),
+    watcher: await offer(stage, servers),
+    tokens: await Promise.all(Array.from({ length: CALLERS }, stage.mint)),
+  })
+  const [sides, figures] = [[await sideOf(ours, ''), await sideOf(theirs, ` of ${version}`)], []]
   for (const server of servers) {
-    const rival = await startMcpproxy(stage.desk.path(server.name), [{ name: server.name, url: server.url }])
-    if (rival === undefined) say(`${RIVAL}: skipped, not installed`)
+    const others = await otherWaysTo(ours, server, say)
     try {
-      const ways = [...waysTo(server, node, watcher, rival), await bareWayTo(stage, server)]
-      for (const way of ways) {
-        way.lanes = []
-        for (const token of tokens)
-          way.lanes.push(
-            (await until(60_000, way.name, () => leanCaller({ ...way, token: way.isOurs && token }))).value,
-          )
-        // V8 needs some thousand calls to compile the code. Go is compiled already.
-        await runLanes(way.lanes, way.name === RIVAL || quick ? 3 : 20, 5_000)
-      }
+      const direct = { name: DIRECT, url: server.url, params: ECHO, pids: { server: server.pid } }
+      const ways = [
+        direct,
+        ...sides.flatMap((side) => waysThrough(side, server)),
+        ...others,
+        await bareWayTo(ours, server),
+      ]
+      for (const way of ways) await warmUp(way, quick)
       const rounds = []
       while (rounds.length < (quick ? 1 : 3)) rounds.push(await measureRound(ways))
-      figures.push(...ways.flatMap((way) => figuresOfWay(way, server.size, rounds)))
-      for (const [who, one] of Object.entries({ node, watcher, [RIVAL]: rival }))
-        if (one) figures.push({ what: `memory: ${who}`, value: residentBytesOfTree(one.pid) / 2 ** 20, unit: 'MiB' })
+      figures.push(...ways.flatMap((way) => figuresOfWay(way, { size: server.size, rounds, version })))
     } finally {
-      await rival?.stop()
+      for (const { stop } of others) await stop()
     }
   }
   return figures
 }
 
+const SETTINGS = [...UNLIMITED, 'log.calls=true']
+
 export const gateways = (options) =>
-  withBundle('.', (command) =>
-    onStage(1, [...UNLIMITED, 'log.calls=true'], (stage) => compare(stage, options), command),
+  withBothBundles(options.argument, (released, checkout) =>
+    onStage(
+      1,
+      SETTINGS,
+      (theirs) => onStage(1, SETTINGS, (ours) => compare([ours, theirs], options), checkout),
+      released,
+    ),
   )

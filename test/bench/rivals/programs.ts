@@ -31,7 +31,7 @@ export interface Program {
 
 /** Returns the path in ROLLCALL_RIVAL_…, or else the program of this name on PATH. */
 export const installed = (name: string): string | undefined => {
-  const named = process.env[`ROLLCALL_RIVAL_${name.toUpperCase()}`]
+  const named = process.env[`ROLLCALL_RIVAL_${name.toUpperCase().replaceAll('-', '_')}`]
   if (named !== undefined && named !== '') return named
   const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))
   return paths.find(isExecutable)
