@@ -38,9 +38,7 @@ LABEL org.opencontainers.image.title="rollcall" \
   org.opencontainers.image.description="A distributed registry for AI agents and services" \
   org.opencontainers.image.licenses="MIT"
 # Each arena of malloc keeps memory that its threads freed. Two suffice, and save 20 MB.
-# Node.js 24 lets the memory for new objects vary by 100 MB. With the limit of Node.js 20, it varies by 30 MB.
 ENV NODE_ENV=production \
-  NODE_OPTIONS=--max-semi-space-size=16 \
   MALLOC_ARENA_MAX=2 \
   ROLLCALL_CONFIG=/etc/rollcall/node.toml \
   ROLLCALL_REGISTRY_URL=http://127.0.0.1:8080

@@ -15,7 +15,7 @@ const NODES = 3
 /** Preloaded into the nodes. */
 const COLLECTOR = new URL('./load/collect-garbage.mjs', import.meta.url)
 /** As in the image and in the systemd unit. */
-const ENVIRONMENT = { NODE_OPTIONS: `--max-semi-space-size=16 --import=${COLLECTOR.href}`, MALLOC_ARENA_MAX: '2' }
+const ENVIRONMENT = { NODE_OPTIONS: `--import=${COLLECTOR.href}`, MALLOC_ARENA_MAX: '2' }
 
 interface Plan {
   readonly agents: number

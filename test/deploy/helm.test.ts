@@ -114,7 +114,7 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   assert.equal(three.pod.automountServiceAccountToken, false, 'no issuer needs the token of the pod')
   assert.match(three.settings.join(), /registry-2\.registry-nodes/)
   assert.deepEqual([three.pod.terminationGracePeriodSeconds, three.metricsPort], [90, 9102])
-  assert.equal(three.environment.NODE_OPTIONS, '--max-semi-space-size=16 --max-old-space-size=700')
+  assert.equal(three.environment.NODE_OPTIONS, '--max-old-space-size=700')
   assert.deepEqual(await portsOf(server, 'registry-nodes'), [8080, 9001, 9102])
   assert.deepEqual(await portsOf(server, 'registry'), [8080, 8090], 'metrics are not offered beside the API')
 

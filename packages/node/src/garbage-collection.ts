@@ -1,10 +1,12 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { limitYoungGeneration } from './young-generation.ts'
 
 /** In a smaller heap, marking in the background can last for minutes, and memory grows meanwhile. */
 const LARGE_HEAP_BYTES = 256 * 2 ** 20
 const CHECK_MS = 1_000
 /** V8 would let a busy heap grow to four times its live data before it collects. */
 const GROWTH_PERCENT = 30
+const YOUNG_MEBIBYTES = 12
 
 /**
  * Collects a small heap early (decision 014), and leaves a large one to V8's own pace and background threads (decision 015).
@@ -16,15 +18,20 @@ export const paceGarbageCollection = (): (() => void) => {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
   // With so little room, V8 would begin the next full collection at each large result of a call.
   setFlagsFromString('--incremental-marking-soft-trigger=95')
+  const liftLimit = limitYoungGeneration(YOUNG_MEBIBYTES)
   const timer = setInterval(() => {
     if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return
+    liftLimit()
     setFlagsFromString('--heap-growing-percent=0')
     setFlagsFromString('--incremental-marking-soft-trigger=0')
     // V8 otherwise tries to mark in half a second, and takes over the main thread. Later versions do so even with this flag.
     if (process.versions.node.startsWith('20.')) setFlagsFromString('--no-incremental-marking-task')
     clearInterval(timer)
   }, CHECK_MS)
-  return () => clearInterval(timer)
+  return () => {
+    clearInterval(timer)
+    liftLimit()
+  }
 }
 
 /**

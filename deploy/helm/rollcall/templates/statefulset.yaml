@@ -113,9 +113,8 @@ spec:
               value: http://{{ $name }}.{{ $.Release.Namespace }}.svc:{{ . }}
             {{- end }}
             {{- with .Values.nodeOptions }}
-            # Replaces the variable of the image, so it repeats that option.
             - name: NODE_OPTIONS
-              value: {{ print "--max-semi-space-size=16 " (join " " .) | quote }}
+              value: {{ join " " . | quote }}
             {{- end }}
           ports:
             - name: http

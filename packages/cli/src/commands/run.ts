@@ -1,3 +1,4 @@
+import { limitYoungGeneration } from '@rollcall/node/young-generation'
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { withEndpointOptions } from '../agent/endpoint-options.ts'
@@ -68,17 +69,21 @@ export const run = (command: Command) => {
   // Other commands start faster without the watcher.
   return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> => {
     stopWithDev()
-    if (!isFleet(options))
-      return (await import('../agent/run.ts')).runOne(withDemoToken(context), words, {
-        ...command.parent?.opts(),
-        ...options,
-      })
+    if (!isFleet(options)) {
+      const { runOne } = await import('../agent/run.ts')
+      limitYoungGeneration(YOUNG_MEBIBYTES)
+      return runOne(withDemoToken(context), words, { ...command.parent?.opts(), ...options })
+    }
     // This comes first, because loading the watcher would already grow the heap.
     keepHeapSmall()
-    return (await import('../fleet/run.ts')).runFleet(context, words, options)
+    const { runFleet } = await import('../fleet/run.ts')
+    limitYoungGeneration(YOUNG_MEBIBYTES)
+    return runFleet(context, words, options)
   }
 }
 
+/** A watcher with less takes a sixth more CPU time for a call. It grows to this only while it is busy. */
+const YOUNG_MEBIBYTES = 6
 const DRAIN_MS_MAX = 86_400_000
 
 const drainMs = (text: string): number => {

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { test } from 'node:test'
+import { promisify } from 'node:util'
+
+/** Keeps each object for a while, as a busy node does, and prints the largest size of the young generation in MiB. */
+const PROGRAM = `
+  import { getHeapSpaceStatistics } from 'node:v8'
+  import { paceGarbageCollection } from '${new URL('../dist/garbage-collection.js', import.meta.url)}'
+  const stop = paceGarbageCollection()
+  const kept = new Array(50_000)
+  let most = 0
+  for (let count = 0; count < 3_000_000; count++) {
+    kept[count % kept.length] = { count, list: [count, count] }
+    if (count % 5_000 > 0) continue
+    await new Promise(setImmediate)
+    const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
+    most = Math.max(most, space.space_used_size + space.space_available_size)
+  }
+  stop()
+  console.log(Math.round(most / 2 ** 20))
+`
+
+const largestWith = async (NODE_OPTIONS) => {
+  const args = ['--input-type=module', '--eval', PROGRAM]
+  return Number((await promisify(execFile)(process.execPath, args, { env: { NODE_OPTIONS } })).stdout)
+}
+
+test('the young generation of a node grows to its limit and no further, unless the operator has chosen a size', async () => {
+  const largest = await largestWith('')
+  assert.ok(largest >= 6 && largest <= 12, `${largest} MiB`)
+  assert.ok((await largestWith('--max-semi-space-size=32')) > 16)
+})
