@@ -12,7 +12,7 @@ import {
   isRequest,
   type Result,
 } from '@rollcall/protocol'
-import { LruMap } from '@rollcall/utils'
+import { LruMap, ShortLivedMap } from '@rollcall/utils'
 import type { CallsHost } from './host.ts'
 import type { CallRecorder, Recording } from './log/recorder.ts'
 import { onToolsOf } from './logins/stand-in.ts'
@@ -56,10 +56,11 @@ export class Calls {
   readonly #host: CallsHost
   readonly #sender: CallSender
   readonly #recorder: CallRecorder
-  readonly #open = new Map<Caller, AbortController>()
+  readonly #open = new ShortLivedMap<number, readonly [Caller, AbortController]>()
   /** Those that only wait for notifications. */
   readonly #streams = new Set<AbortController>()
   #heldBytes = 0
+  #lastNumber = 0
 
   constructor(host: CallsHost, dispatcher: Dispatcher, recorder: CallRecorder) {
     this.#host = host
@@ -98,7 +99,8 @@ export class Calls {
 
   /** Returns false if no such call runs here. */
   cancel(tag: string, subject: string): boolean {
-    const [, ending] = [...this.#open].find(([call]) => call.tag === tag && call.caller.subject === subject) ?? []
+    const [, ending] =
+      [...this.#open.values()].find(([call]) => call.tag === tag && call.caller.subject === subject) ?? []
     ending?.abort(CANCELED)
     return ending !== undefined
   }
@@ -117,14 +119,16 @@ export class Calls {
     const stopTimer = clock.schedule(durationMsMax, () => ending.abort(TOO_LONG))
     const stopWatching = authenticator.watchRevocation(call.caller, () => ending.abort(TOKEN_ENDED))
     this.#heldBytes += bytes
-    metrics.gauge('tool_calls_open', this.#open.set(call, ending).size)
+    const number = ++this.#lastNumber
+    this.#open.set(number, [call, ending])
+    metrics.gauge('tool_calls_open', this.#open.size)
     try {
       return await this.#sender.send({ ...call, signal: ending.signal }, service)
     } finally {
       stopTimer()
       stopWatching()
       this.#heldBytes -= bytes
-      this.#open.delete(call)
+      this.#open.delete(number)
       metrics.gauge('tool_calls_open', this.#open.size)
     }
   }

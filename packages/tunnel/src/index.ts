@@ -1,8 +1,10 @@
 /**
  * HTTP/2 over any byte stream. A node sends calls with a `Sender`, to an agent over its WebSocket or to another node over a
- * stream of the mesh. A `Receiver` is the other end.
+ * stream of the mesh. A `Receiver` is the other end. A node and a watcher that both can use a plain session instead.
  */
 export * from './headers.ts'
+export * from './plain/session.ts'
+export type { PlainStream } from './plain/stream.ts'
 export * from './pump.ts'
 export * from './receiver.ts'
 export * from './references.ts'

@@ -7,8 +7,14 @@ import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
 const CANCEL_MS = 30_000
 const STREAMS_MAX = 2 ** 30 - 1
 
+/** What a call needs of a session of either kind. The stream emits `response` with the head of the answer. */
+export interface RequestSender {
+  send(headers: OutgoingHttpHeaders, hasBody: boolean): Duplex | undefined
+  cancel(stream: Duplex): void
+}
+
 /** The end of a session that sends requests. */
-export class Sender {
+export class Sender implements RequestSender {
   readonly #session: ClientHttp2Session
   #streams = 0
 

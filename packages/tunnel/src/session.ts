@@ -3,9 +3,9 @@ import type { Http2Session, SessionOptions } from 'node:http2'
 import type { Duplex } from 'node:stream'
 
 /** Bytes that a call may have under way in one direction. A slow reader holds this much memory on each hop. */
-const STREAM_WINDOW_BYTES = 256 * 1024
+export const STREAM_WINDOW_BYTES: number = 256 * 1024
 /** Bytes that all calls together may have under way. Gossip never waits behind more. */
-const SESSION_WINDOW_BYTES = 1024 * 1024
+export const SESSION_WINDOW_BYTES: number = 1024 * 1024
 
 /**
  * Bytes that a transport must take without pausing. Node.js stops reading while it writes, so two ends that both pause

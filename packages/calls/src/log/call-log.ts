@@ -33,7 +33,7 @@ const keyOf = (number: number): string => String(number).padStart(16, '0')
 export class CallLog {
   readonly #host: LogHost
   readonly #linesMax: number
-  readonly #writer: WriteBehind<Uint8Array>
+  readonly #writer: WriteBehind<Line>
   /** The numbers of the calls that have not ended, in ascending order. */
   readonly #running = new Set<number>()
   #next = 0
@@ -57,7 +57,8 @@ export class CallLog {
     this.#host = host
     this.#linesMax = linesMax
     this.#writer = new WriteBehind({
-      write: (changes) => host.rows.write(changes),
+      // Most calls have ended by now, so their line is encoded only once.
+      write: (changes) => host.rows.write(changes.map(([key, line]) => [key, line && toBytes(line)])),
       onFailure: (error) => host.log.warn('writing the log of calls failed; retrying', { error }),
     })
   }
@@ -113,7 +114,7 @@ export class CallLog {
   }
 
   #write(line: Line): void {
-    this.#writer.set(keyOf(line.number), toBytes(line))
+    this.#writer.set(keyOf(line.number), line)
     if (this.#isStopped) return
     this.#cancelFlush ??= this.#host.clock.schedule(FLUSH_MS, () => {
       this.#cancelFlush = undefined

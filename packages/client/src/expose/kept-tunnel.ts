@@ -14,6 +14,8 @@ export interface KeptTunnelInit {
   readonly token: Token | undefined
   /** Makes it the tunnel for calls of the tools of this team. */
   readonly team?: DeveloperId
+  /** With `team`, it offers nodes a session without HTTP/2. A request in it has a `Duplex`, and only the header `:path`. */
+  readonly isPlain?: boolean
   /** Gets a stream and the headers of `node:http2`. The declarations of this package need no types of Node.js. */
   onRequest(stream: object, headers: object): void
   /** `url` stands for the exposed port at the relay of that node. */

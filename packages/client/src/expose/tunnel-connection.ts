@@ -1,4 +1,4 @@
-/** One WebSocket of a tunnel: the handshake (R3), then HTTP/2 in which the node sends the requests. */
+/** One WebSocket of a tunnel: the handshake (R3), then a session in which the node sends the requests. */
 import {
   callTunnelId,
   type DeveloperId,
@@ -11,7 +11,15 @@ import {
   textsIn,
   tunnelProofBytes,
 } from '@rollcall/protocol'
-import { MESSAGE_BYTES_MAX, type OnRequest, Receiver, SILENCE_MS, socketStream } from '@rollcall/tunnel'
+import {
+  MESSAGE_BYTES_MAX,
+  type OnPlainRequest,
+  type OnRequest,
+  PlainReceiver,
+  Receiver,
+  SILENCE_MS,
+  socketStream,
+} from '@rollcall/tunnel'
 import { NodeSocket } from '../node-socket.ts'
 
 export interface ConnectionInit {
@@ -21,7 +29,8 @@ export interface ConnectionInit {
   /** A managed team needs one. */
   readonly token?: string | undefined
   readonly team?: DeveloperId
-  readonly onRequest: OnRequest
+  readonly isPlain?: boolean
+  readonly onRequest: OnRequest & OnPlainRequest
   /** `url` stands for the exposed port at the relay of this node. */
   readonly onOpen: (url: string) => void
   readonly onNodes: (urls: readonly string[]) => void
@@ -35,7 +44,7 @@ export class TunnelConnection {
   readonly left: Promise<string>
   readonly closed: Promise<void>
   readonly #socket: NodeSocket
-  #receiver: Receiver | undefined
+  #receiver: Receiver | PlainReceiver | undefined
 
   constructor(init: ConnectionInit) {
     const path = init.team === undefined ? '/v1/tunnel' : '/v1/calls/tunnel'
@@ -69,7 +78,7 @@ export class TunnelConnection {
   }
 
   #onText(text: string, init: ConnectionInit, leave: (reason: string) => void): void {
-    const { id, signer, team } = init
+    const { id, signer, team, isPlain: plain, onRequest } = init
     const frame = parseJsonObject(text) ?? {}
     const node = typeof frame.node_id === 'string' ? parseNodeId(frame.node_id) : undefined
     init.onNodes(textsIn(frame.nodes))
@@ -78,10 +87,20 @@ export class TunnelConnection {
         signer.sign(tunnelProofBytes(team === undefined ? id : callTunnelId(id, team), node, frame.nonce)),
       )
       this.#socket.send(
-        JSON.stringify({ type: 'hello', entity_id: id, team, public_key: formatKey(signer.publicKey), signature }),
+        JSON.stringify({
+          type: 'hello',
+          entity_id: id,
+          team,
+          public_key: formatKey(signer.publicKey),
+          signature,
+          plain,
+        }),
       )
     } else if (frame.type === 'welcome' && typeof frame.url === 'string' && this.#receiver === undefined) {
-      this.#receiver = new Receiver(socketStream(this.#socket), init.onRequest)
+      this.#receiver =
+        plain && frame.plain === true
+          ? new PlainReceiver(this.#socket, onRequest)
+          : new Receiver(socketStream(this.#socket), onRequest)
       init.onOpen(frame.url)
     } else if (frame.type === 'moved') leave('the node asks its agents to move')
     else if (frame.type === 'error')

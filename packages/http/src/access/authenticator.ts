@@ -74,10 +74,13 @@ export class Authenticator {
     const token = this.#tokens.get(principal)
     if (token === undefined) return () => {}
     const listeners = this.#watched.get(token) ?? new Map<() => void, Principal>()
-    const listener = (): void => onEnd()
+    let waiting: (() => void) | undefined = onEnd
+    const listener = (): void => waiting?.()
     this.#watched.set(token, listeners.set(listener, principal))
     this.#cancelTimer ??= this.#clock.schedule(RECHECK_MS, () => this.#recheck())
     return () => {
+      // A map keeps what it once had until the next full garbage collection, and `onEnd` holds a whole call (decision 014).
+      waiting = undefined
       if (listeners.delete(listener) && listeners.size === 0) this.#watched.delete(token)
       if (this.#watched.size > 0) return
       this.#cancelTimer?.()

@@ -1,6 +1,7 @@
 /** One session of one caller: its state, and what it holds at the server. */
 import { setMaxListeners } from 'node:events'
 import { type Clock, reasonOf } from '@rollcall/client'
+import { ShortLivedMap } from '@rollcall/utils'
 import type { Link, OpenLink } from './called-server.ts'
 import { IDLE_MS, newSession, type SessionBasis, type SessionEvent, type SessionState, stepSession } from './state.ts'
 
@@ -16,7 +17,7 @@ export class Session {
   /** The same for the list that a client has read. Undefined before the first. */
   listed: Map<string, string> | undefined
   /** Open requests that a client can cancel, by their ids. */
-  readonly requests = new Map<string, AbortController>()
+  readonly requests = new ShortLivedMap<string, AbortController>()
   readonly #ending = new AbortController()
   readonly #clock: Clock
   readonly #onPhase: (before: SessionState) => void

@@ -1,5 +1,5 @@
 /** The frames with which the watcher answers one request of a node. */
-import type { ServerHttp2Stream } from 'node:http2'
+import type { Duplex } from 'node:stream'
 import type { Clock } from '@rollcall/client'
 import { CALL_LIMITS } from '@rollcall/protocol'
 
@@ -13,8 +13,15 @@ const UNREAD_BYTES_MAX = 2 * CALL_LIMITS.resultBytesMax
 const HOLD_MS = 10
 const HELD_CHARS_MAX = 16 * 1024
 
+/** A request in a plain session, or in the HTTP/2 of an older node. */
+export interface RequestStream extends Duplex {
+  /** It is closed once it takes no more requests. */
+  readonly session: { readonly closed: boolean } | undefined
+  respond(headers: { readonly ':status': number }): void
+}
+
 export class Answer {
-  readonly #stream: ServerHttp2Stream
+  readonly #stream: RequestStream
   readonly #leaving = new AbortController()
   readonly #leave = (): void => this.#leaving.abort(new Error('the caller has canceled'))
   readonly #isEndless: boolean
@@ -26,7 +33,7 @@ export class Answer {
   #drained: Promise<void> | undefined
 
   /** @param isEndless the stream would keep a tunnel open that has been replaced. Its client opens it again. */
-  constructor(stream: ServerHttp2Stream, clock: Clock, isEndless = false) {
+  constructor(stream: RequestStream, clock: Clock, isEndless = false) {
     this.#clock = clock
     this.#stream = stream
     this.#isEndless = isEndless

@@ -1,5 +1,4 @@
 /** Reads one request of a node, gives it to its instance, and writes the answer. */
-import type { ServerHttp2Stream } from 'node:http2'
 import type { Clock } from '@rollcall/client'
 import {
   type CallEnvelope,
@@ -23,13 +22,13 @@ import type { Incoming } from '../exchange.ts'
 import { NO_SESSION } from '../failures.ts'
 import type { ServedInstance } from '../instance.ts'
 import { pinnedId } from '../pipeline.ts'
-import { Answer } from './answer.ts'
+import { Answer, type RequestStream } from './answer.ts'
 import { formatOfOlderNode } from './older-nodes.ts'
 
 export interface TunnelRequest {
   readonly path: string | undefined
   readonly text: string
-  readonly stream: ServerHttp2Stream
+  readonly stream: RequestStream
 }
 
 export interface WireFormat {

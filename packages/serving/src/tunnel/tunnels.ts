@@ -1,11 +1,12 @@
 /** The tunnels through which nodes send calls to this watcher. Each team has its own, which ends with its token (R9). */
-import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
+import type { IncomingHttpHeaders } from 'node:http2'
 import type { Token } from '@rollcall/client'
 import { systemClock } from '@rollcall/client'
 import { KeptTunnel } from '@rollcall/client/node'
 import { CALL_LIMITS, type DeveloperId, type EntityId, type Signer } from '@rollcall/protocol'
 import type { ServedInstance } from '../instance.ts'
 import type { SessionPool } from '../sessions/pool.ts'
+import type { RequestStream } from './answer.ts'
 import { serveRequest } from './requests.ts'
 
 /** The entity that signs for a tunnel: the watcher, or an instance that reports on itself. */
@@ -22,7 +23,8 @@ interface TunnelsInit {
   readonly warn: (problem: string) => void
 }
 
-const REQUEST_CHARS_MAX = CALL_LIMITS.argumentsBytesMax + 64 * 1024
+/** A character takes at most three bytes. */
+const REQUEST_BYTES_MAX = 3 * (CALL_LIMITS.argumentsBytesMax + 64 * 1024)
 
 export class CallTunnels {
   readonly #init: TunnelsInit
@@ -55,10 +57,11 @@ export class CallTunnels {
     return new KeptTunnel({
       ...owner,
       team,
+      isPlain: true,
       registries: registries(),
       token: owner.token ?? token,
       onProblem: (problem) => warn(`calls of tools have ${problem}`),
-      onRequest: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) =>
+      onRequest: (stream: RequestStream, headers: IncomingHttpHeaders) =>
         onBody(stream, (text) => {
           const instanceOf = (id: string): ServedInstance | undefined => this.#offers.get(`${team} ${id}`)
           const request = { path: headers[':path'], text, stream }
@@ -68,11 +71,13 @@ export class CallTunnels {
   }
 }
 
-const onBody = (stream: ServerHttp2Stream, take: (text: string) => void): void => {
-  let text = ''
-  stream.setEncoding('utf8').on('data', (piece: string) => {
-    text += piece
-    if (text.length > REQUEST_CHARS_MAX) stream.destroy(new Error('the call is too large'))
+const onBody = (stream: RequestStream, take: (text: string) => void): void => {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  stream.on('data', (chunk: Buffer) => {
+    chunks.push(chunk)
+    bytes += chunk.length
+    if (bytes > REQUEST_BYTES_MAX) stream.destroy(new Error('the call is too large'))
   })
-  stream.once('end', () => take(text))
+  stream.once('end', () => take(Buffer.concat(chunks.splice(0), bytes).toString()))
 }

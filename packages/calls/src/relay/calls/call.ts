@@ -1,9 +1,9 @@
 /** One call on one node: sends the request on, once, and copies both bodies within the limits (R5). */
-import type { ClientHttp2Stream, IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2'
-import type { Readable, Writable } from 'node:stream'
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2'
+import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Clock } from '@rollcall/core'
 import { type ErrorCode, type Failure, fail } from '@rollcall/protocol'
-import { CARD_READER, failureIn, HEADER, pump, type Sender } from '@rollcall/tunnel'
+import { CARD_READER, failureIn, HEADER, pump, type RequestSender } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
 import type { Share } from '../../quota.ts'
 
@@ -28,7 +28,7 @@ export interface CallResult {
 
 export interface CallInit {
   readonly downstream: Downstream
-  readonly sender: Sender
+  readonly sender: RequestSender
   readonly headers: OutgoingHttpHeaders
   /** The call pays its bytes from these. Their owner releases them. */
   readonly shares: readonly Share[]
@@ -42,7 +42,7 @@ export class Call {
   readonly #settings: RelayInit['config']['relay']
   readonly #clock: Clock
   readonly #bytes = { sent: 0, received: 0 }
-  #stream: ClientHttp2Stream | undefined
+  #stream: Duplex | undefined
   #outcome: CallResult['outcome'] | undefined
   #status: number | undefined
   #isOver = false
@@ -68,7 +68,7 @@ export class Call {
       const { sent: sentBytes, received: receivedBytes } = this.#bytes
       onDone({ outcome: this.#outcome ?? 'canceled', status: this.#status, sentBytes, receivedBytes })
     })
-    let stream: ClientHttp2Stream | undefined
+    let stream: Duplex | undefined
     try {
       stream = sender.send(headers, downstream.body !== undefined)
     } catch (error) {
@@ -104,7 +104,7 @@ export class Call {
     this.#init.downstream.fail(fail('timeout', message))
   }
 
-  #sendWhole(stream: ClientHttp2Stream, body: Buffer): void {
+  #sendWhole(stream: Duplex, body: Buffer): void {
     const wait = this.#count('sent', body.length)
     if (wait === undefined) stream.end(body)
     else void wait.then(() => stream.end(body))
@@ -116,7 +116,7 @@ export class Call {
     if (this.#stream !== undefined) this.#init.sender.cancel(this.#stream)
   }
 
-  #onResponse(stream: ClientHttp2Stream, head: IncomingHttpHeaders): void {
+  #onResponse(stream: Duplex, head: IncomingHttpHeaders): void {
     const failure = failureIn(head)
     if (failure !== undefined) return this.fail(failure)
     if (this.#isOver) return

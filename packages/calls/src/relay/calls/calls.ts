@@ -1,6 +1,7 @@
 import { rateLimited } from '@rollcall/http'
 import { type EntityId, fail, type NodeId, ok, type Result } from '@rollcall/protocol'
-import type { Sender } from '@rollcall/tunnel'
+import type { RequestSender } from '@rollcall/tunnel'
+import { ShortLivedMap } from '@rollcall/utils'
 import type { RelayInit } from '../../host.ts'
 import { Quota } from '../../quota.ts'
 import { Call, type CallInit, type CallResult, NOT_CONNECTED } from './call.ts'
@@ -10,8 +11,8 @@ const STOPPING = fail('node_not_ready', 'the node is stopping; the request was n
 /** Where calls go on. */
 export interface Senders {
   readonly self: NodeId
-  toAgent(id: EntityId): Sender | undefined
-  toNode(node: NodeId): Sender | undefined
+  toAgent(id: EntityId): RequestSender | undefined
+  toNode(node: NodeId): RequestSender | undefined
 }
 
 export interface Dispatch extends Omit<CallInit, 'sender'> {
@@ -25,7 +26,8 @@ export class Calls {
   readonly #init: RelayInit
   readonly #senders: Senders
   readonly #agents: Quota
-  readonly #open = new Set<Call>()
+  readonly #open = new ShortLivedMap<number, Call>()
+  #lastNumber = 0
   #isClosed = false
 
   constructor(init: RelayInit, senders: Senders) {
@@ -40,7 +42,7 @@ export class Calls {
 
   /** True while a call runs that somebody would lose. */
   get hasCallers(): boolean {
-    return [...this.#open].some((call) => call.isAwaited)
+    return [...this.#open.values()].some((call) => call.isAwaited)
   }
 
   /** Refuses further calls. */
@@ -61,9 +63,10 @@ export class Calls {
     const own = isLocal ? this.#agents.enter(agent) : undefined
     if (own?.ok === false) return own
     const call = new Call({ downstream, sender, headers, shares: own ? [...shares, own.value] : shares }, this.#init)
-    this.#open.add(call)
+    const number = ++this.#lastNumber
+    this.#open.set(number, call)
     call.start((result) => {
-      this.#open.delete(call)
+      this.#open.delete(number)
       own?.value.release()
       onDone?.(result)
     })
@@ -72,11 +75,12 @@ export class Calls {
 
   sweep(): void {
     const nowMs = this.#init.clock.monotonicMs()
-    for (const call of this.#open) call.failIfIdle(nowMs)
+    for (const call of this.#open.values()) call.failIfIdle(nowMs)
     this.#init.metrics.gauge('relay_open_calls', this.#open.size)
   }
 
   failAll(): void {
-    for (const call of this.#open) call.fail(fail('call_interrupted', 'the node stopped; the request may have run'))
+    for (const call of this.#open.values())
+      call.fail(fail('call_interrupted', 'the node stopped; the request may have run'))
   }
 }

@@ -30,6 +30,8 @@ export interface Greeted {
   readonly team: DeveloperId | undefined
   /** The relayed address. Empty for a watcher. */
   readonly url: string
+  /** A watcher has offered a session without HTTP/2. */
+  readonly isPlain: boolean
 }
 
 export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<Greeted>> => {
@@ -53,10 +55,15 @@ export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Res
     followsFromKey(id, key) &&
     (await init.verifier.verify(key, tunnelProofBytes(tunnel, cluster.nodeId, nonce), signature))
   if (!isSigned) return fail('signature_invalid', 'the hello is not signed by the key of the entity')
-  if (team !== undefined) return cluster.teams.get(team) === undefined ? NO_TEAM : ok({ id: tunnel, team, url: '' })
+  if (team !== undefined)
+    return cluster.teams.get(team) === undefined
+      ? NO_TEAM
+      : ok({ id: tunnel, team, url: '', isPlain: hello.plain === true })
   if (init.address === undefined) return NO_RELAY
   const entity = await entities.locate(id)
-  return entity.ok ? ok({ id, team: entity.value.record.developerId, url: relayRootOf(init.address, id) }) : entity
+  return entity.ok
+    ? ok({ id, team: entity.value.record.developerId, url: relayRootOf(init.address, id), isPlain: false })
+    : entity
 }
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')

@@ -4,7 +4,16 @@ import type { Duplex } from 'node:stream'
 import { ANONYMOUS, type Cluster, type Principal } from '@rollcall/core'
 import { AddressCounts, rateLimited } from '@rollcall/http'
 import { type DeveloperId, type EntityId, type Failure, fail } from '@rollcall/protocol'
-import { ignoreError, MESSAGE_BYTES_MAX, PING_MS, Sender, SILENCE_MS, socketStream } from '@rollcall/tunnel'
+import {
+  ignoreError,
+  MESSAGE_BYTES_MAX,
+  PING_MS,
+  PlainSender,
+  type RequestSender,
+  Sender,
+  SILENCE_MS,
+  socketStream,
+} from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { RelayInit } from '../../host.ts'
 import { handshake } from './handshake.ts'
@@ -21,7 +30,7 @@ const errorFrame = ({ code, message }: Failure): string => JSON.stringify({ type
 
 interface Tunnel {
   readonly socket: WebSocket
-  readonly sender: Sender
+  readonly sender: RequestSender
   readonly openedMs: number
   readonly isOfWatcher: boolean
 }
@@ -63,7 +72,7 @@ export class Tunnels {
     return [...this.#byEntity.values()].some(([tunnel]) => tunnel?.isOfWatcher === false)
   }
 
-  senderOf(id: EntityId): Sender | undefined {
+  senderOf(id: EntityId): RequestSender | undefined {
     return this.#byEntity.get(id)?.at(-1)?.sender
   }
 
@@ -139,19 +148,19 @@ export class Tunnels {
       socket.send(errorFrame(greeted))
       return socket.close(1008)
     }
-    const { id, team, url } = greeted.value
+    const { id, team, url, isPlain } = greeted.value
     Object.assign(connection, { id, team, caller })
     const onTokenEnd = (): void => {
       connection.caller = TOKEN_ENDED
     }
     socket.once('close', authenticator.watch(caller, onTokenEnd))
-    socket.send(JSON.stringify({ type: 'welcome', url, nodes: this.#cluster.urls() }))
-    const sender = new Sender(socketStream(socket), () =>
+    socket.send(JSON.stringify({ type: 'welcome', url, nodes: this.#cluster.urls(), plain: isPlain || undefined }))
+    const onClosing = (): void =>
       this.#set(
         id,
         this.#of(id).filter((one) => one !== tunnel),
-      ),
-    )
+      )
+    const sender = isPlain ? new PlainSender(socket, onClosing) : new Sender(socketStream(socket), onClosing)
     const tunnel: Tunnel = { socket, sender, openedMs: Math.round(clock.wallMs()), isOfWatcher: url === '' }
     for (const old of this.#of(id).slice(0, 1 - PER_ENTITY_MAX)) old.socket.terminate()
     this.#set(id, [...this.#of(id), tunnel])
