@@ -16,7 +16,7 @@ describe('the request queue', () => {
       done.push(number)
       clock.advance(2.4)
     }
-    for (const number of [1, 2, 3, 4, 5]) queue.enter(() => run(number))
+    for (const number of [1, 2, 3, 4, 5]) queue.enter('one', () => run(number))
     const seen: number[] = []
     while (done.length < 5) {
       await new Promise((resolve) => setImmediate(resolve))
@@ -27,7 +27,7 @@ describe('the request queue', () => {
   })
 
   test('starts quick requests in large groups, and slow ones alone, also if they work after an await', async () => {
-    const groupsOf = async (workMs, turnsWithConnection = 0) => {
+    const groupsOf = async (workMs) => {
       const clock = new ManualClock()
       const queue = new RequestQueue(clock)
       const groups = [0]
@@ -37,28 +37,24 @@ describe('the request queue', () => {
         await null
         clock.advance(workMs)
       }
-      for (let count = 0; count < 100; count++) queue.enter(run)
-      for (let turn = 0; groups.push(0) < 5; turn++) {
-        if (turn < turnsWithConnection) queue.noteConnection()
-        await new Promise((resolve) => setImmediate(resolve))
-      }
+      for (let count = 0; count < 100; count++) queue.enter('one', run)
+      while (groups.push(0) < 5) await new Promise(setImmediate)
       return groups.slice(0, 4)
     }
     assert.deepEqual(await groupsOf(0.1), [1, 8, 32, 32])
     assert.deepEqual(await groupsOf(5), [1, 8, 1, 1])
-    assert.deepEqual(await groupsOf(0.1, 2), [1, 2, 8, 32], 'groups are smaller only while clients connect')
   })
 
   test('rejects reads while requests wait for long, and writes only when all reads are rejected', () => {
     const clock = new ManualClock()
     const queue = new RequestQueue(clock)
     const rejected = (kind: RequestKind) =>
-      Array.from({ length: 100 }, () => queue.rejects(kind)).filter(Boolean).length
+      Array.from({ length: 100 }, () => queue.rejects('one', kind)).filter(Boolean).length
     const shares = () => [rejected('reads'), rejected('writes')]
-    queue.enter(() => {})
+    queue.enter('one', () => {})
     clock.advance(10_000)
     assert.deepEqual(shares(), [0, 0], 'no request is waiting')
-    queue.enter(() => {})
+    queue.enter('one', () => {})
     clock.advance(500)
     assert.deepEqual(shares(), [0, 0])
     clock.advance(250)
@@ -67,6 +63,70 @@ describe('the request queue', () => {
     assert.deepEqual(shares(), [100, 0])
     clock.advance(250)
     assert.deepEqual(shares(), [100, 50])
+  })
+
+  /** Each request takes 1 ms. `turn` returns the callers whose requests ran in the next iteration. */
+  const flooded = (count) => {
+    const clock = new ManualClock()
+    const queue = new RequestQueue(clock)
+    const ran = []
+    const send = (caller) =>
+      queue.enter(caller, () => {
+        ran.push(caller)
+        clock.advance(1)
+      })
+    const turn = async () => {
+      ran.length = 0
+      await new Promise(setImmediate)
+      return ran.join(' ')
+    }
+    for (let sent = 0; sent < count; sent++) send('flood')
+    return { clock, queue, send, turn }
+  }
+
+  test('runs the request of another caller before a flood goes on, and keeps the turns of the flood short for a while', async () => {
+    const { clock, send, turn } = flooded(100)
+    assert.equal(await turn(), 'flood flood flood flood')
+    send('other')
+    assert.deepEqual([await turn(), await turn()], ['other flood', 'flood'])
+    clock.advance(100)
+    assert.equal(await turn(), 'flood flood flood flood')
+  })
+
+  test('gives each of many callers a turn before any gets a second one', async () => {
+    const { send, turn } = flooded(100)
+    for (const caller of 'aabbccddee') send(caller)
+    assert.deepEqual([await turn(), await turn(), await turn()], ['flood a b c', 'd e flood a', 'b c d e'])
+  })
+
+  test('rejects the reads of a flood, and not those of another caller', async () => {
+    const { clock, queue, turn } = flooded(502)
+    const rejected = (kind) => ['flood', 'other'].filter((caller) => queue.rejects(caller, kind))
+    assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], []], 'the line is long')
+    await turn()
+    assert.deepEqual(rejected('reads'), [])
+    clock.advance(2_000)
+    await turn()
+    assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], ['flood']], 'its first request is late')
+  })
+
+  test('rejects a new caller when many callers with one request each wait for long', () => {
+    const { clock, queue, send } = flooded(0)
+    for (let caller = 0; caller < 100; caller++) send(String(caller))
+    clock.advance(1_000)
+    assert.equal(queue.rejects('new', 'reads'), true)
+  })
+
+  test('puts off requests while clients connect, but not for ever', async () => {
+    const { clock, queue, turn } = flooded(100)
+    await turn()
+    const turns = []
+    while (turns.length < 3) {
+      clock.advance(10)
+      queue.noteConnection()
+      turns.push(await turn())
+    }
+    assert.deepEqual([...turns.map(Boolean), Boolean(await turn())], [false, false, true, true])
   })
 })
 
@@ -134,7 +194,7 @@ test('requests whose bodies arrive together still run in turn', async (t) => {
   assert.equal(new Set(ranIn).size, 10)
 })
 
-test('a busy node accepts a waiting connection after each millisecond of requests', async (t) => {
+test('a busy node accepts waiting connections one after the other', async (t) => {
   let nowMs = 0
   const { gateway, port, registry } = await startGateway(t, {}, { clock: { ...systemClock, monotonicMs: () => nowMs } })
   const acceptedMs = []
@@ -156,5 +216,34 @@ test('a busy node accepts a waiting connection after each millisecond of request
   await Promise.all(Array.from({ length: 50 }, searchUntilAllAreAccepted))
   const gapsMs = acceptedMs.slice(1).map((ms, at) => ms - acceptedMs[at])
   // The median, because a busy kernel may deliver a connection late.
-  assert.ok(gapsMs.toSorted((a, b) => a - b)[4] <= 1, `milliseconds between connections: ${gapsMs}`)
+  assert.ok(gapsMs.toSorted((a, b) => a - b)[4] === 0, `milliseconds between connections: ${gapsMs}`)
+})
+
+test('a node holds back the refusals of a flood, and serves another caller meanwhile', async (t) => {
+  const clock = new ManualClock()
+  const { gateway } = await startGateway(t, { 'limits.reads_per_address_per_minute': 1 }, { clock })
+  const search = (remoteAddress) => gateway.inject({ method: 'GET', url: '/v1/search?q=x', remoteAddress })
+  await search('192.0.2.1')
+  let refused = 0
+  const answers = Array.from({ length: 100 }, () => search('192.0.2.1').finally(() => refused++))
+  await answers[24]
+  assert.equal((await search('192.0.2.2')).statusCode, 200)
+  assert.equal(refused, 25)
+  clock.advance(2_000)
+  assert.deepEqual(new Set((await Promise.all(answers)).map(({ statusCode }) => statusCode)), new Set([429]))
+  assert.equal((await search('192.0.2.1')).statusCode, 429, 'the next one is not held back')
+})
+
+test('callers behind one address have a line each if they have tokens', async (t) => {
+  const { gateway, registry } = await startGateway(t)
+  let searches = 0
+  const search = (headers) => gateway.inject({ method: 'GET', url: '/v1/search?q=x', headers })
+  registry.onSearch = () => {
+    searches++
+  }
+  const flood = Array.from({ length: 400 }, () => search({}))
+  await search({ authorization: 'Bearer read-only' })
+  const before = searches
+  await Promise.all(flood)
+  assert.ok(before < 100, `${before} searches ran first`)
 })

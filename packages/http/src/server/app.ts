@@ -15,7 +15,7 @@ import { setCommonHeaders } from './cors.ts'
 import { failureOf, sendFailure } from './errors.ts'
 import { httpsFactory } from './https-server.ts'
 import { handleUnknownRoutes } from './not-found.ts'
-import { receive } from './receive.ts'
+import { callerKeyOf, receive } from './receive.ts'
 import type { Transport } from './transport.ts'
 
 const MIN_CHECK_MS = 25
@@ -75,7 +75,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
   })
   app.addHook('preHandler', (request, reply, done) => {
     if (request.declared?.cost === 'probe') return done()
-    context.queue.enter(() => (request.raw.socket.destroyed ? void reply.hijack() : done()))
+    context.queue.enter(callerKeyOf(request), () => (request.raw.socket.destroyed ? void reply.hijack() : done()))
   })
   takeRawBodies(app)
   app.addHook('onSend', (request, reply, payload, done) => {

@@ -1,5 +1,5 @@
 /** Finds out who has sent a request, and answers it at once if it must not reach its route. */
-import { allows } from '@rollcall/core'
+import { ANONYMOUS, allows } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from 'fastify'
 import { CALLER_HEADER } from '../access/forwarded-caller.ts'
@@ -23,15 +23,24 @@ export const receive = (context: Transport, reply: FastifyReply, done: HookHandl
   if (request.method === 'OPTIONS') return void sendPreflight(reply)
   const cost = request.declared?.cost ?? (request.method === 'PUT' || request.method === 'DELETE' ? 'write' : 'read')
   const limited = limitFailure(context, request, cost)
-  if (limited !== undefined) return void sendFailure(reply, limited)
+  if (limited !== undefined) return refuse(context, reply, limited)
   const goOn = (): void => {
     const overloaded = overloadFailure(context, request, cost)
     if (overloaded === undefined) done()
-    else sendFailure(reply, overloaded)
+    else refuse(context, reply, overloaded)
   }
   const pending = identify(context, request, cost)
   if (pending === undefined) goOn()
   else pending.then(goOn).catch(done)
+}
+
+/** Says whose line a request waits in. */
+export const callerKeyOf = ({ principal, callerAddress }: FastifyRequest): string =>
+  principal.id === ANONYMOUS.id ? limitKeyOf(callerAddress) : principal.subject
+
+const refuse = (context: Transport, reply: FastifyReply, failure: Failure): void => {
+  if (context.isStopping()) sendFailure(reply, failure)
+  else context.refusals.pass(() => sendFailure(reply, failure))
 }
 
 const kindOf = (cost: Cost): RequestKind => (cost === 'write' ? 'writes' : 'reads')
@@ -65,7 +74,7 @@ const identifyForwarded = async (context: Transport, request: FastifyRequest, st
 }
 
 const overloadFailure = (context: Transport, request: FastifyRequest, cost: Cost): Failure | undefined => {
-  if (cost === 'probe' || !context.queue.rejects(kindOf(cost))) return undefined
+  if (cost === 'probe' || !context.queue.rejects(callerKeyOf(request), kindOf(cost))) return undefined
   // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
   if (cost === 'page' || allows(request.principal, 'read')) return undefined
   context.metrics.count('dropped_total', { queue: 'http', reason: 'overload' })

@@ -3,12 +3,14 @@ import type { Caller } from '../access/caller.ts'
 import { statementReader } from '../access/forwarded-caller.ts'
 import type { HttpContext } from '../context.ts'
 import type { TlsSource } from './https-server.ts'
+import { RefusalPace } from './refusal-pace.ts'
 import { RequestQueue } from './request-queue.ts'
 import { ResponseOrder } from './response-order.ts'
 import { UnreadBytes } from './unread-bytes.ts'
 
 export interface Transport extends HttpContext {
   readonly queue: RequestQueue
+  readonly refusals: RefusalPace
   readonly order: ResponseOrder
   readonly unread: UnreadBytes
   readonly tls: TlsSource | undefined
@@ -19,6 +21,7 @@ export interface Transport extends HttpContext {
 export const makeTransport = (shared: HttpContext, tls: TlsSource | undefined): Transport => ({
   ...shared,
   queue: new RequestQueue(shared.clock),
+  refusals: new RefusalPace(shared.clock),
   order: new ResponseOrder(),
   unread: new UnreadBytes(shared),
   tls,
