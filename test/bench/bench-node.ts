@@ -3,32 +3,43 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
 import { createClusterKey } from '@rollcall/node'
+import { repoRoot } from '../../scripts/repo.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { metricsOf, READABLE_METRICS } from '../e2e/support/metrics.ts'
 import { until } from '../e2e/support/wait.ts'
 import { CommandProcess } from './load/command-process.ts'
 import type { NodeCommand, NodeLook, NodeStarted, NodeState } from './load/node.ts'
 
-const PROGRAM = new URL('./load/node.ts', import.meta.url)
+const PROGRAM = 'test/bench/load/node.ts'
 
 export class BenchNode {
   readonly dataDir: string
   readonly meshPort: number
   readonly settings: readonly string[]
+  /** The tree whose packages it runs. */
+  readonly root: string
   readonly #http: string
   #process: CommandProcess<NodeCommand> | undefined
   #started: NodeStarted | undefined
 
-  private constructor(init: { dataDir: string; settings: readonly string[]; meshPort: number; http: string }) {
+  private constructor(init: {
+    dataDir: string
+    settings: readonly string[]
+    meshPort: number
+    http: string
+    root: string
+  }) {
+    this.root = init.root
     this.dataDir = init.dataDir
     this.meshPort = init.meshPort
     this.settings = init.settings
     this.#http = init.http
   }
 
-  static async at(dataDir: string, settings: readonly string[]): Promise<BenchNode> {
-    return new BenchNode({ dataDir, settings, meshPort: await freePort(), http: `127.0.0.1:${await freePort()}` })
+  static async at(dataDir: string, settings: readonly string[], root = repoRoot): Promise<BenchNode> {
+    return new BenchNode({ dataDir, settings, root, meshPort: await freePort(), http: `127.0.0.1:${await freePort()}` })
   }
 
   get mesh(): string {
@@ -55,7 +66,7 @@ export class BenchNode {
   }
 
   async start(options: { readonly join: readonly string[]; readonly cut?: readonly number[] }): Promise<this> {
-    this.#process = new CommandProcess(PROGRAM)
+    this.#process = new CommandProcess(pathToFileURL(join(this.root, PROGRAM)))
     if (options.cut !== undefined) await this.cut(options.cut)
     const { join: peers } = options
     this.#started = await this.#do<NodeStarted>({
@@ -128,13 +139,13 @@ export class BenchNodes {
     this.#settings = settings
   }
 
-  static async of(size: number, settings: readonly string[]): Promise<BenchNodes> {
+  static async of(size: number, settings: readonly string[], root = repoRoot): Promise<BenchNodes> {
     const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-run-'))
     // Nodes of one cluster share its key (C1).
     await createClusterKey(join(folder, 'cluster.key'))
     const all = new BenchNodes(folder, [...settings, `mesh.cluster_key_file=${join(folder, 'cluster.key')}`])
     for (let number = 0; number < size; number++) {
-      all.nodes.push(await BenchNode.at(join(all.#folder, String(number)), all.#settings))
+      all.nodes.push(await BenchNode.at(join(all.#folder, String(number)), all.#settings, root))
     }
     return all
   }

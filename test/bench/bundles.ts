@@ -1,7 +1,7 @@
 /** Builds the checkout and releases as the bundles that users install. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -42,3 +42,29 @@ export const withBothBundles = <T>(
   version: string,
   work: (released: string, checkout: string) => Promise<T>,
 ): Promise<T> => withBundle(version, (released) => withBundle('.', (checkout) => work(released, checkout)))
+
+/** A built tree whose packages a benchmark runs. */
+export interface Side {
+  readonly name: string
+  readonly root: string
+}
+
+/** The programs of benchmarks that run inside a tree. A release gets those of the checkout, so that both are measured alike. */
+const INSIDE = ['test/bench/load/node.ts', 'test/bench/load/stalls.ts']
+
+export const withBothTrees = async <T>(
+  version: string,
+  work: (sides: readonly [checkout: Side, released: Side]) => Promise<T>,
+): Promise<T> => {
+  const root = await mkdtemp(join(tmpdir(), 'rollcall-bench-tree-'))
+  try {
+    await buildRelease(commitOf(version), root, 'locked')
+    for (const path of INSIDE) await cp(join(repoRoot, path), join(root, path))
+    return await work([
+      { name: 'checkout', root: repoRoot },
+      { name: version, root },
+    ])
+  } finally {
+    await rm(root, { recursive: true, force: true })
+  }
+}

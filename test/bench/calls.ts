@@ -3,6 +3,7 @@ import { bridge } from './calls/bridge.ts'
 import { callers } from './calls/callers.ts'
 import { conformance } from './calls/conformance.ts'
 import { cost } from './calls/cost.ts'
+import { flood } from './calls/flood.ts'
 import { frameworks } from './calls/frameworks.ts'
 import { gateways } from './calls/gateways.ts'
 import { greeting } from './calls/greeting.ts'
@@ -23,6 +24,12 @@ export const calls = [
     argument: 'VERSION',
     what: 'calls through one node, beside direct ones, other gateways and a release',
     run: gateways,
+  },
+  {
+    name: 'flood',
+    argument: 'VERSION',
+    what: 'calls and a disable while another caller floods the node with searches, beside a release',
+    run: flood,
   },
   {
     name: 'call-cost',

@@ -6,9 +6,11 @@ import { metricsOf } from '../e2e/support/metrics.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
+import { type Side, withBothTrees } from './bundles.ts'
 import type { BeatsOutput } from './load/beats.ts'
 import { inOtherProcess } from './load/other-process.ts'
 import type { OverloadInput, OverloadOutput } from './load/overload.ts'
+import { besideRelease } from './ratios.ts'
 import { AgentTexts } from './seed/agent-texts.ts'
 import { registered } from './seed/entity.ts'
 import { writeStore } from './seed/stores.ts'
@@ -22,6 +24,7 @@ const INTERVAL_SECONDS = 2
 const THRESHOLD_SECONDS = 12
 const TIMES = 3
 const CONNECTIONS = 2_000
+const SEARCH_TIME = 'time of a served search, p99'
 
 const SETTINGS = [
   `heartbeat.interval_seconds=${INTERVAL_SECONDS}`,
@@ -102,16 +105,35 @@ const measure = async (
   const recoverySeconds = await recovery(node)
   const silences = await silencesOf(node)
   const beats = await beating
+  const after = await requests({ ...input, prefix: 'after', connections: 32 })
   const { searches, registrations } = flood
+  const capacityAfter = (after.searches.served + after.registrations.served) / input.seconds
   const total = ({ served, shed, failed }: typeof searches): number => served + shed + failed
   return [
     { what: 'capacity, four searches per registration', value: capacity, unit: 'requests/s' },
+    {
+      what: '… afterwards, with the entities that were registered meanwhile',
+      value: capacityAfter,
+      unit: 'requests/s',
+    },
     { what: 'offered', value: (total(searches) + total(registrations) + flood.unsent) / seconds, unit: 'requests/s' },
     { what: 'served', value: (searches.served + registrations.served) / seconds, unit: 'requests/s' },
+    {
+      what: '… to the capacity',
+      value: (searches.served + registrations.served) / seconds / capacity,
+      unit: '×',
+      goal: { is: 'at least', value: 0.75 },
+    },
+    {
+      what: '… to the mean of the capacities before and afterwards',
+      value: (searches.served + registrations.served) / seconds / ((capacity + capacityAfter) / 2),
+      unit: '×',
+    },
+    { what: 'not sent, because all connections were busy', value: flood.unsent / seconds, unit: 'requests/s' },
     { what: 'searches rejected', value: share(searches.shed, total(searches)), unit: '%' },
     { what: 'registrations rejected', value: share(registrations.shed, total(registrations)), unit: '%' },
     { what: 'failed otherwise', value: searches.failed + registrations.failed, unit: 'requests' },
-    { what: 'time of a served search, p99', value: searches.p99Ms, unit: 'ms' },
+    { what: SEARCH_TIME, value: searches.p99Ms, unit: 'ms' },
     {
       what: 'heartbeats not acknowledged',
       value: beats.sent - beats.acknowledged,
@@ -129,14 +151,14 @@ const measure = async (
   ]
 }
 
-const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
+const measureSide = async ({ name, root }: Side, options: BenchOptions): Promise<readonly Figure[]> => {
   const texts = new AgentTexts()
-  const all = await BenchNodes.of(1, SETTINGS)
+  const all = await BenchNodes.of(1, SETTINGS, root)
   try {
     const [node] = all.nodes
     if (node === undefined) throw new Error('no node')
-    options.say(`signing ${ENTITIES} registrations`)
-    await writeStore(node.dataDir, rows(texts))
+    options.say(`${name}: signing ${ENTITIES} registrations`)
+    await writeStore(node.dataDir, rows(texts), root)
     await node.start({ join: [] })
     return await measure(node, options, texts)
   } finally {
@@ -144,8 +166,17 @@ const run = async (options: BenchOptions): Promise<readonly Figure[]> => {
   }
 }
 
+const run = ({ argument: version = '', ...options }: BenchOptions): Promise<readonly Figure[]> =>
+  withBothTrees(version, async (sides) => {
+    const rounds = sides.map((): (readonly Figure[])[] => [])
+    for (let round = 0; round < (options.quick ? 1 : 3); round++)
+      for (const [at, side] of sides.entries()) rounds[at]?.push(await measureSide(side, options))
+    return besideRelease(rounds, version, { [SEARCH_TIME]: 0.15 })
+  })
+
 export const overload: Bench = {
   name: 'overload',
-  what: 'three times the requests that a node can process, while 1 000 agents send heartbeats',
+  argument: 'VERSION',
+  what: 'three times the requests that a node can process, while 1 000 agents send heartbeats, beside a release',
   run,
 }

@@ -80,3 +80,26 @@ export const besideRivals = (rounds: readonly ReadonlyMap<string, readonly Row[]
     })
   })
 }
+
+/**
+ * Returns the median of each figure over the rounds of the checkout and of a release, one below the other.
+ * @param goals the greatest ratio of the two, by figure.
+ */
+export const besideRelease = (
+  [ours, theirs]: readonly (readonly (readonly Figure[])[])[],
+  version: string,
+  goals: Readonly<Record<string, number>>,
+): Figure[] =>
+  (ours?.[0] ?? []).flatMap((figure, at) => {
+    const [own, other] = [ours, theirs].map((rounds = []) =>
+      median(rounds.map((round) => round[at]?.value ?? Number.NaN)),
+    )
+    const most = goals[figure.what]
+    return [
+      { ...figure, value: own },
+      { what: `    ${version}`, value: other, unit: figure.unit },
+      ...(most === undefined
+        ? []
+        : [{ what: '    ratio', value: own / other, unit: '×', goal: { is: 'at most', value: most } }]),
+    ]
+  })

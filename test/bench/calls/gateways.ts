@@ -44,7 +44,7 @@ export const callToolAt = (node, service) => ({
   params: { name: 'call_tool', arguments: { id: `bench/${service}:echo`, arguments: ECHO.arguments } },
 })
 
-const post = async (url, token, body) => {
+export const post = async (url, token, body) => {
   const response = await fetch(url, {
     method: 'POST',
     headers: { authorization: `Bearer ${token}` },
@@ -55,7 +55,7 @@ const post = async (url, token, body) => {
 }
 
 /** Offers the servers under rules, and returns their watcher. */
-const offer = async ({ urls: [url], operator, env, watch }, servers) => {
+export const offer = async ({ urls: [url], operator, env, watch }, servers) => {
   const watcher = watch(
     'shops',
     servers.map(({ name, url }) => ({ name, url })),

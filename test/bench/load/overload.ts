@@ -7,8 +7,9 @@ import { answer, quantiles } from './other-process.ts'
 export interface OverloadInput {
   readonly url: string
   readonly texts: readonly string[]
-  /** Name prefix of the agents to register. */
-  readonly prefix: string
+  /** Name prefix of the agents to register. Without one, it only searches. */
+  readonly prefix?: string
+  readonly token?: string
   readonly seconds: number
   /** Requests per second. Default: as many as `connections` get answered. */
   readonly rate?: number
@@ -53,9 +54,11 @@ class Tally {
 }
 
 answer(async (input: OverloadInput): Promise<OverloadOutput> => {
-  const { url, texts, prefix, seconds, rate, connections } = input
+  const { url, texts, prefix, token, seconds, rate, connections } = input
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
   const agent = new Agent({ keepAlive: true, maxSockets: connections })
-  const registrations = signRegistrations(prefix, Math.ceil(((rate ?? 4_000) * seconds) / REGISTRATION_EVERY))
+  const registrations =
+    prefix === undefined ? [] : signRegistrations(prefix, Math.ceil(((rate ?? 4_000) * seconds) / REGISTRATION_EVERY))
   const tallies = { searches: new Tally(), registrations: new Tally() }
   let [sent, underWay, unsent] = [0, 0, 0]
 
@@ -72,10 +75,14 @@ answer(async (input: OverloadInput): Promise<OverloadOutput> => {
       onEnd()
     }
     underWay++
-    const call = request(new URL(path, url), { agent, method: body === undefined ? 'GET' : 'POST' }, (response) => {
-      response.resume()
-      response.once('end', () => end(response.statusCode ?? 0, response.headers['retry-after'] !== undefined))
-    })
+    const call = request(
+      new URL(path, url),
+      { agent, headers, method: body === undefined ? 'GET' : 'POST' },
+      (response) => {
+        response.resume()
+        response.once('end', () => end(response.statusCode ?? 0, response.headers['retry-after'] !== undefined))
+      },
+    )
     call.once('error', () => end(0, false))
     call.end(body)
   }

@@ -7,10 +7,11 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { cp, mkdir, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { putClock, putEntry, type StoreOp } from '@rollcall/core'
 import { type EntityId, type EntityRecord, entryDelta, fromUtf8, parseEntryId } from '@rollcall/protocol'
-import { LevelStore } from '@rollcall/store-level'
+import type { LevelStore } from '@rollcall/store-level'
+import { repoRoot } from '../../../scripts/repo.ts'
 import { registered } from './entity.ts'
 
 const DAY_MS = 24 * 3_600_000
@@ -85,26 +86,46 @@ export class LargeStore {
   }
 }
 
-/** Writes rows to the store of a node that does not run. */
-export const writeStore = async (dataDir: string, operations: Iterable<StoreOp>): Promise<void> => {
+/** Opens it in the format of the tree at `root`. */
+const openStore = async (dataDir: string, root: string): Promise<LevelStore> => {
   const location = join(dataDir, STORE_FOLDER)
   await mkdir(location, { recursive: true, mode: 0o700 })
-  const store = new LevelStore({ location })
+  const built = await import(pathToFileURL(join(root, 'packages/store-level/dist/index.js')).href)
+  const store = new built.LevelStore({ location })
   await store.open()
+  return store
+}
+
+/** Copies the entries to another store, which may have an older format. */
+export const copyEntries = async (from: string, to: string, root: string): Promise<void> => {
+  const source = await openStore(from, repoRoot)
+  async function* rows(): AsyncGenerator<StoreOp> {
+    for await (const [key, value] of source.scan('entry')) yield { kind: 'put', table: 'entry', key, value }
+    yield putClock(Date.now())
+  }
+  await writeStore(to, rows(), root).finally(() => source.close())
+}
+
+/** Writes rows to the store of a node that does not run. */
+export const writeStore = async (
+  dataDir: string,
+  operations: Iterable<StoreOp> | AsyncIterable<StoreOp>,
+  root = repoRoot,
+): Promise<void> => {
+  const store = await openStore(dataDir, root)
   let batch: StoreOp[] = []
   const write = async (): Promise<void> => {
     await store.write(batch, { durable: false })
     batch = []
   }
-  for (const operation of operations) if (batch.push(operation) >= WRITE_MAX) await write()
+  for await (const operation of operations) if (batch.push(operation) >= WRITE_MAX) await write()
   await write()
   await store.close()
 }
 
 /** Returns the ids of all entries in the store of a node that does not run. */
-export const storedIds = async (dataDir: string): Promise<EntityId[]> => {
-  const store = new LevelStore({ location: join(dataDir, STORE_FOLDER) })
-  await store.open()
+export const storedIds = async (dataDir: string, root = repoRoot): Promise<EntityId[]> => {
+  const store = await openStore(dataDir, root)
   const ids: EntityId[] = []
   for await (const [key] of store.scan('entry')) {
     const id = parseEntryId(fromUtf8(key) ?? '')
