@@ -3,7 +3,7 @@
  * agents send it heartbeats.
  */
 import { existsSync } from 'node:fs'
-import { cp, mkdir, rename } from 'node:fs/promises'
+import { rename } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { putBeat, putClock, putEntry, type StoreOp } from '@rollcall/core'
@@ -13,12 +13,14 @@ import { nativeProfile } from '../e2e/support/native-agent.ts'
 import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
+import { type Side, withBothTrees } from './bundles.ts'
 import type { BeatsInput, BeatsOutput } from './load/beats.ts'
 import { inOtherProcess } from './load/other-process.ts'
+import { besideRelease } from './ratios.ts'
 import { searchTimes } from './search.ts'
 import { AgentTexts, typedQueries } from './seed/agent-texts.ts'
 import { registered, registeredBy } from './seed/entity.ts'
-import { storedIds, writeStore } from './seed/stores.ts'
+import { copyEntries, storedIds, writeStore } from './seed/stores.ts'
 
 const SESSIONS = 100
 /** Each agent sends a heartbeat every 30 seconds. */
@@ -27,6 +29,7 @@ const INTERVAL_SECONDS = 30
 const BEATS_PER_AGENT = 4
 /** The heap that Node.js chooses on a machine with 4 GB, and the young generation that docs/operating.md recommends. */
 const NODE_OPTIONS = '--max-old-space-size=2048 --max-semi-space-size=64'
+const HEARTBEAT_TIME = 'heartbeat until acknowledged, p99'
 const PREFIX = 'beating'
 const ACCEPTED = 'rollcall_heartbeats_total{outcome="accepted"}'
 const SETTINGS = [
@@ -65,7 +68,7 @@ const beatingRows = (count: number): StoreOp[] =>
 /** Stores a heartbeat of each entity, as if another node had gossiped it. */
 const activateAll = async (node: BenchNode): Promise<void> => {
   const home = nodeIdOf(new Uint8Array(32).fill(1))
-  const ids = await storedIds(node.dataDir)
+  const ids = await storedIds(node.dataDir, node.root)
   const nowMs = Date.now()
   // Nodes verify signatures when they receive a heartbeat, not when they read their store.
   const beat = {
@@ -81,7 +84,7 @@ const activateAll = async (node: BenchNode): Promise<void> => {
       yield putBeat(id, { gossiped: { ...beat, timeMs }, home, silenceMs: -1 })
     }
   }
-  await writeStore(node.dataDir, rows())
+  await writeStore(node.dataDir, rows(), node.root)
 }
 
 /** Starts the node and returns the seconds until it accepts heartbeats and until it answers searches. */
@@ -118,38 +121,31 @@ const searchWithHeartbeats = async (node: BenchNode, queries: readonly string[],
   return [
     ...times.map((figure) => ({ ...figure, what: `${figure.what}, with heartbeats` })),
     { what: 'heartbeats not acknowledged', value: sent - acknowledged, unit: '', goal: { is: 'at most', value: 0 } },
-    { what: 'heartbeat until acknowledged, p99', value: p99Ms, unit: 'ms' },
+    { what: HEARTBEAT_TIME, value: p99Ms, unit: 'ms' },
     { what: '… longest', value: longestMs, unit: 'ms' },
   ]
 }
 
-const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
+/** Fills the store of a node, starts it twice, and returns a function that measures one round. */
+const prepare = async (node: BenchNode, { quick, say }: BenchOptions): Promise<() => Promise<Figure[]>> => {
   const [count, beating] = quick ? [100_000, 2_000] : [1_000_000, 20_000]
-  const folder = await largeStore(count, say)
-  const { NODE_OPTIONS: options = '' } = process.env
-  process.env.NODE_OPTIONS = `${options} ${NODE_OPTIONS}`
-  const all = await BenchNodes.of(1, SETTINGS)
-  try {
-    const [node] = all.nodes
-    if (node === undefined) throw new Error('no node')
-    await mkdir(node.dataDir, { recursive: true, mode: 0o700 })
-    await cp(folder, node.dataDir, { recursive: true })
-    await writeStore(node.dataDir, beatingRows(beating))
-    say('starting the node')
-    const first = await startTimes(node)
-    say('starting it again, with a saved search index')
-    await node.stopGracefully()
-    const registered = await startTimes(node)
-    say('starting it again, with a heartbeat of each entity')
-    await node.stopGracefully()
+  await copyEntries(await largeStore(count, say), node.dataDir, node.root)
+  await writeStore(node.dataDir, beatingRows(beating), node.root)
+  say('starting the node')
+  const first = await startTimes(node)
+  say('starting it again, with a saved search index')
+  await node.stopGracefully()
+  const registered = await startTimes(node)
+  await node.stopGracefully()
+  const queries = typedQueries(new AgentTexts(), { count: 300, words: 4 })
+  return async () => {
+    say('starting it with a heartbeat of each entity, and searching')
     await activateAll(node)
     const active = await startTimes(node)
-    const queries = typedQueries(new AgentTexts(), { count: 300, words: 4 })
-    say('searching')
     const alone = await searchTimes(node, queries)
-    say('searching while agents send heartbeats')
     const withHeartbeats = await searchWithHeartbeats(node, queries, beating)
     const { residentBytes } = await node.look()
+    await node.stopGracefully()
     return [
       { what: 'entities', value: count + beating, unit: '' },
       {
@@ -166,14 +162,29 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
       ...alone,
       ...withHeartbeats,
     ]
+  }
+}
+
+const compare = async (sides: readonly Side[], options: BenchOptions): Promise<readonly Figure[]> => {
+  const { NODE_OPTIONS: before = '' } = process.env
+  process.env.NODE_OPTIONS = `${before} ${NODE_OPTIONS}`
+  const clusters = await Promise.all(sides.map(({ root }) => BenchNodes.of(1, SETTINGS, root)))
+  try {
+    const measures = []
+    for (const node of clusters.flatMap(({ nodes }) => nodes)) measures.push(await prepare(node, options))
+    const rounds = sides.map((): Figure[][] => [])
+    for (let round = 0; round < (options.quick ? 1 : 3); round++)
+      for (const [at, measure] of measures.entries()) rounds[at]?.push(await measure())
+    return besideRelease(rounds, options.argument ?? '', { [HEARTBEAT_TIME]: 0.15 })
   } finally {
-    process.env.NODE_OPTIONS = options
-    await all.stop()
+    process.env.NODE_OPTIONS = before
+    for (const cluster of clusters) await cluster.stop()
   }
 }
 
 export const million: Bench = {
   name: 'million',
-  what: 'one node with a million entities: start, memory, searches while 20 000 agents send heartbeats',
-  run,
+  argument: 'VERSION',
+  what: 'one node with a million entities, beside a release: start, memory, searches while 20 000 agents send heartbeats',
+  run: (options) => withBothTrees(options.argument ?? '', (sides) => compare(sides, options)),
 }
