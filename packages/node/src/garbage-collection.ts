@@ -6,7 +6,16 @@ const LARGE_HEAP_BYTES = 256 * 2 ** 20
 const CHECK_MS = 1_000
 /** V8 would let a busy heap grow to four times its live data before it collects. */
 const GROWTH_PERCENT = 30
+/** V8 doubles the size, so it is usually 8. */
 const YOUNG_MEBIBYTES = 12
+/**
+ * By the version of Node.js. V8 otherwise tries to mark any heap in half a second, and takes the main thread for that. Try a flag
+ * before you add a version: that of Node.js 24 crashes Node.js 22 (decision 015).
+ */
+const MARK_IN_BACKGROUND: Readonly<Record<number, string>> = {
+  20: '--no-incremental-marking-task',
+  24: '--predictable',
+}
 
 /**
  * Collects a small heap early (decision 014), and leaves a large one to V8's own pace and background threads (decision 015).
@@ -24,8 +33,8 @@ export const paceGarbageCollection = (): (() => void) => {
     liftLimit()
     setFlagsFromString('--heap-growing-percent=0')
     setFlagsFromString('--incremental-marking-soft-trigger=0')
-    // V8 otherwise tries to mark in half a second, and takes over the main thread. Later versions do so even with this flag.
-    if (process.versions.node.startsWith('20.')) setFlagsFromString('--no-incremental-marking-task')
+    const flag = MARK_IN_BACKGROUND[Number.parseInt(process.versions.node, 10)]
+    if (flag !== undefined) setFlagsFromString(flag)
     clearInterval(timer)
   }, CHECK_MS)
   return () => {

@@ -65,7 +65,7 @@ export class CallRecorder {
       const kind = outcome === 'forbidden' ? 'refused' : outcome === 'ok' || outcome === 'resumable' ? 'ok' : 'failed'
       metrics.count('service_calls_total', { service: this.#labelOf(service), outcome: kind })
       if (!registry.cluster.policy.current.log.calls) return
-      const [at, actor] = [isoTime(clock.wallMs() - ms), { subject, note, address }]
+      const [at, actor] = [isoTime(Math.floor(clock.wallMs() - ms)), { subject, note, address }]
       record('call', {
         call: {
           id,
