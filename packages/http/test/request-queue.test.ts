@@ -99,15 +99,14 @@ describe('the request queue', () => {
     assert.deepEqual([await turn(), await turn(), await turn()], ['flood a b c', 'd e flood a', 'b c d e'])
   })
 
-  test('rejects the reads of a flood, and not those of another caller', async () => {
-    const { clock, queue, turn } = flooded(502)
+  test('rejects the requests of a flood, and not those of another caller', async () => {
+    const { clock, queue, turn } = flooded(100)
     const rejected = (kind) => ['flood', 'other'].filter((caller) => queue.rejects(caller, kind))
-    assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], []], 'the line is long')
     await turn()
     assert.deepEqual(rejected('reads'), [])
     clock.advance(2_000)
     await turn()
-    assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], ['flood']], 'its first request is late')
+    assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], ['flood']])
   })
 
   test('rejects a new caller when many callers with one request each wait for long', () => {
@@ -121,12 +120,12 @@ describe('the request queue', () => {
     const { clock, queue, turn } = flooded(100)
     await turn()
     const turns = []
-    while (turns.length < 3) {
-      clock.advance(10)
+    while (turns.length < 6) {
+      clock.advance(turns.length < 3 ? 10 : 3)
       queue.noteConnection()
       turns.push(await turn())
     }
-    assert.deepEqual([...turns.map(Boolean), Boolean(await turn())], [false, false, true, true])
+    assert.deepEqual([...turns.map(Boolean), Boolean(await turn())], [false, false, true, true, false, false, true])
   })
 })
 
@@ -228,6 +227,7 @@ test('a node holds back the refusals of a flood, and serves another caller meanw
   const answers = Array.from({ length: 100 }, () => search('192.0.2.1').finally(() => refused++))
   await answers[24]
   assert.equal((await search('192.0.2.2')).statusCode, 200)
+  assert.equal((await search('192.0.2.2')).statusCode, 429, 'its first refusal is not held back')
   assert.equal(refused, 25)
   clock.advance(2_000)
   assert.deepEqual(new Set((await Promise.all(answers)).map(({ statusCode }) => statusCode)), new Set([429]))
@@ -246,4 +246,14 @@ test('callers behind one address have a line each if they have tokens', async (t
   const before = searches
   await Promise.all(flood)
   assert.ok(before < 100, `${before} searches ran first`)
+})
+
+test('a sudden flood of reads without a token is rejected before any of them is late, and a write is not', async (t) => {
+  const { gateway } = await startGateway(t, {}, { clock: { ...systemClock, monotonicMs: () => 0 } })
+  const search = () => gateway.inject({ method: 'GET', url: '/v1/search?q=x' })
+  await search()
+  const reads = Array.from({ length: 520 }, search)
+  const write = gateway.inject({ method: 'POST', url: '/v1/entities', payload: registration(1) })
+  const codes = (await Promise.all(reads)).map(({ statusCode }) => statusCode)
+  assert.deepEqual([codes[499], codes[519], (await write).statusCode], [200, 503, 201])
 })

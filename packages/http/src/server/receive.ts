@@ -35,12 +35,12 @@ export const receive = (context: Transport, reply: FastifyReply, done: HookHandl
 }
 
 /** Says whose line a request waits in. */
-export const callerKeyOf = ({ principal, callerAddress }: FastifyRequest): string =>
-  principal.id === ANONYMOUS.id ? limitKeyOf(callerAddress) : principal.subject
+export const callerKeyOf = ({ principal, forwarded, callerAddress }: FastifyRequest): string =>
+  principal.id === ANONYMOUS.id ? limitKeyOf(forwarded?.address || callerAddress) : principal.subject
 
 const refuse = (context: Transport, reply: FastifyReply, failure: Failure): void => {
   if (context.isStopping()) sendFailure(reply, failure)
-  else context.refusals.pass(() => sendFailure(reply, failure))
+  else context.refusals.pass(limitKeyOf(reply.request.callerAddress), () => sendFailure(reply, failure))
 }
 
 const kindOf = (cost: Cost): RequestKind => (cost === 'write' ? 'writes' : 'reads')
@@ -74,7 +74,11 @@ const identifyForwarded = async (context: Transport, request: FastifyRequest, st
 }
 
 const overloadFailure = (context: Transport, request: FastifyRequest, cost: Cost): Failure | undefined => {
-  if (cost === 'probe' || !context.queue.rejects(callerKeyOf(request), kindOf(cost))) return undefined
+  if (cost === 'probe') return undefined
+  const [caller, kind] = [callerKeyOf(request), kindOf(cost)]
+  // A token may begin a thousand calls at once (relay.caller_open_calls).
+  const isFlood = kind === 'reads' && request.principal.id === ANONYMOUS.id && context.queue.isCrowded(caller)
+  if (!isFlood && !context.queue.rejects(caller, kind)) return undefined
   // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
   if (cost === 'page' || allows(request.principal, 'read')) return undefined
   context.metrics.count('dropped_total', { queue: 'http', reason: 'overload' })

@@ -16,19 +16,27 @@ export class RefusalPace {
   #periodEndMs = Number.NEGATIVE_INFINITY
   #inPeriod = 0
   #held = 0
+  /** The addresses that were refused lately. The first refusal of any other leaves at once, so a flood delays only its own. */
+  #refused = new Set<string>()
+  #forgetMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   /** Calls `refuse` now or two seconds later. */
-  pass(refuse: () => void): void {
+  pass(address: string, refuse: () => void): void {
     const nowMs = this.#clock.monotonicMs()
     if (nowMs >= this.#periodEndMs) {
       this.#periodEndMs = nowMs + PERIOD_MS
       this.#inPeriod = 0
     }
-    if (++this.#inPeriod <= AT_ONCE || this.#held >= HELD_MAX) return refuse()
+    if (nowMs >= this.#forgetMs) {
+      this.#forgetMs = nowMs + HOLD_MS
+      this.#refused = new Set()
+    }
+    const isFirst = this.#refused.size < this.#refused.add(address).size
+    if (++this.#inPeriod <= AT_ONCE || isFirst || this.#held >= HELD_MAX) return refuse()
     this.#held++
     this.#clock.schedule(HOLD_MS, () => {
       this.#held--

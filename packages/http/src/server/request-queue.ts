@@ -26,10 +26,12 @@ const SHARED_MS = 100
 const GROUP = { first: 8, max: 32 } as const
 /** New connections put off a turn for at most this long. At one for each turn, the last of 2,000 would wait 8 s to be accepted. */
 const ACCEPTING_MS = 25
+/** If they have, requests get this long before it may happen again. Clients that connect for each request would otherwise starve them. */
+const SERVING_MS = 12
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
 const LONG_MS = 500
-/** A sudden flood fills a line before its first request is late. Reads that find this many in their line are rejected. */
-const READS_BEHIND_MAX = 500
+/** A sudden flood fills a line before its first request is late. */
+const CROWDED = 500
 const WAITING_MAX = 10_000
 
 export type RequestKind = 'reads' | 'writes'
@@ -59,6 +61,7 @@ export class RequestQueue {
   #groupSize: number = GROUP.first
   #hasAccepted = false
   #turnEndMs = Number.NEGATIVE_INFINITY
+  #servesUntilMs = Number.NEGATIVE_INFINITY
   #lastCaller: string | undefined
   #sharedUntilMs = Number.NEGATIVE_INFINITY
   /** Shares of requests that are still to be rejected. A request is rejected when they add up to one. */
@@ -83,6 +86,10 @@ export class RequestQueue {
     this.#hasAccepted = true
   }
 
+  isCrowded(caller: string): boolean {
+    return (this.#lines.get(caller)?.waiting.length ?? 0) >= CROWDED
+  }
+
   /** Returns true if a new request of this caller must be rejected. Writes are rejected only when no read is left. */
   rejects(caller: string, kind: RequestKind): boolean {
     const own = this.#lines.get(caller)?.waiting
@@ -90,7 +97,6 @@ export class RequestQueue {
     const first = own?.[0] ?? this.#order[0]
     if (first === undefined) return false
     if ((own === undefined ? this.#lines.size : this.#waitingCount) >= WAITING_MAX) return true
-    if (kind === 'reads' && own !== undefined && own.length >= READS_BEHIND_MAX) return true
     const level = (this.#clock.monotonicMs() - first.sinceMs) / LONG_MS - (kind === 'reads' ? 1 : 2)
     if (level <= 0) return false
     this.#due[kind] += Math.min(1, level)
@@ -119,7 +125,10 @@ export class RequestQueue {
     }
     setImmediate(this.#takeTurn)
     const startedMs = this.#clock.monotonicMs()
-    if (hasAccepted && startedMs - this.#turnEndMs < ACCEPTING_MS) return
+    if (hasAccepted && startedMs >= this.#servesUntilMs) {
+      if (startedMs - this.#turnEndMs < ACCEPTING_MS) return
+      this.#servesUntilMs = startedMs + SERVING_MS
+    }
     const started = this.#runGroup(startedMs)
     const resize = (): void => {
       this.#turnEndMs = this.#clock.monotonicMs()
