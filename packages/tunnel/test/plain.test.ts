@@ -58,6 +58,15 @@ test('R9b: writes that wait for the window keep their order, and the end comes l
   assert.ok((await text(ask(''))) === `${pieces.join('')}z`)
 })
 
+test('R9b: an answer that waits for the window can be ended with an empty text', async (t) => {
+  const { ask, served } = await connected(t, (stream) => {
+    stream.resume().write(Buffer.alloc(600 * KIB))
+    stream.end('')
+  })
+  assert.equal((await buffer(ask(''))).length, 600 * KIB)
+  assert.equal(served[0].writableFinished, true)
+})
+
 test('R9b: small calls that begin together share one message in each direction', async (t) => {
   const { near, far, ask } = await connected(t)
   let messages = 0

@@ -105,6 +105,8 @@ export class PlainStream extends Duplex {
   override _writev(chunks: readonly { readonly chunk: Buffer }[], done: () => void): void {
     this.#unsent = chunks.map(({ chunk }) => chunk)
     this.#writeBytes = this.#unsent.reduce((sum, chunk) => sum + chunk.length, 0)
+    // The end may already have left with the write before an empty one.
+    if (this.#writeBytes === 0) return done()
     this.#onSent = done
     while (this.flush());
   }
