@@ -12,8 +12,9 @@ const youngBytes = (): number => {
 const letGrow = (mayGrow: boolean): void => setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`)
 
 /**
- * Does what `--max-semi-space-size` does, which a running process cannot set. On Node.js 24, the young generation of a busy process
- * otherwise takes 128 MiB. V8 doubles it after a collection, so it is told after each one whether it may do so again.
+ * Stands in for `--max-semi-space-size`, which a running process cannot set. On Node.js 24, the young generation of a busy process
+ * otherwise takes 128 MiB. V8 doubles it after a collection, so it is told between collections whether it may do so again. Long work
+ * without a pause can therefore pass the limit, until V8 shrinks the space in a quiet moment.
  *
  * Returns a function that lifts the limit.
  */

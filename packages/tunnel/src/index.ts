@@ -1,6 +1,6 @@
 /**
  * HTTP/2 over any byte stream. A node sends calls with a `Sender`, to an agent over its WebSocket or to another node over a
- * stream of the mesh. A `Receiver` is the other end. A node and a watcher that both can use a plain session instead.
+ * stream of the mesh. A `Receiver` is the other end. A node and a watcher use the lighter session in `plain` if both support it.
  */
 export * from './headers.ts'
 export * from './plain/session.ts'

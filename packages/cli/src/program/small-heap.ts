@@ -9,7 +9,7 @@ export const keepHeapSmall = (): void => {
   setFlagsFromString('--heap-growing-percent=25')
   // With so little room, V8 would begin the next full collection at each large result (decision 014).
   setFlagsFromString('--incremental-marking-soft-trigger=95')
-  // The first streams live long. V8 would therefore put parts of all later ones into the old generation, where they keep their calls.
+  // Objects of the start live long, and V8 would put those of calls beside them in the old generation (decision 014).
   setFlagsFromString('--no-allocation-site-pretenuring')
   // Optimizing the HTTP parser of `fetch` takes tens of megabytes that the process does not give back.
   setFlagsFromString('--liftoff-only')

@@ -16,7 +16,7 @@ export interface KeptTunnelInit {
   readonly team?: DeveloperId
   /** With `team`, it offers nodes a session without HTTP/2. A request in it has a `Duplex`, and only the header `:path`. */
   readonly isPlain?: boolean
-  /** Gets a stream and the headers of `node:http2`. The declarations of this package need no types of Node.js. */
+  /** Without `isPlain`, it gets a stream and the headers of `node:http2`. The declarations of this package need no types of Node.js. */
   onRequest(stream: object, headers: object): void
   /** `url` stands for the exposed port at the relay of that node. */
   readonly onOpen?: (url: string, registry: string) => void
