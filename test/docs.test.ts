@@ -37,6 +37,12 @@ test('every error, close code and metric has its own row', () => {
   for (const name of Object.keys(NODE_METRICS)) assert.ok(metrics.includes(`| \`rollcall_${name}\` `), name)
 })
 
+test('each severe warning of a cluster fires an alert of Prometheus', () => {
+  const [, kinds = ''] = /rollcall_cluster_warnings\{kind=~"(.*?)"/.exec(read('deploy/prometheus/alerts.yml')) ?? []
+  const severe = Object.entries(WARNING_KINDS).flatMap(([kind, isSevere]) => (isSevere ? [kind] : []))
+  assert.deepEqual(kinds.split('|').sort(), severe.sort())
+})
+
 test('the alerts and the Grafana dashboard name only existing metrics, and the alerts only existing runbooks', () => {
   const known = new Set(Object.keys(PROCESS_METRICS))
   for (const [name, { kind }] of Object.entries(NODE_METRICS))

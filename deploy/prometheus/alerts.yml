@@ -75,7 +75,7 @@ groups:
           runbook: docs/runbooks.md#the-cluster-lags
 
       - alert: RollcallClusterMisconfigured
-        expr: rollcall_cluster_warnings{kind=~"duplicate_node|settings_differ|clock_differs|node_refused"} > 0
+        expr: rollcall_cluster_warnings{kind=~"duplicate_node|settings_differ|clock_differs|node_refused|handover_waiting"} > 0
         for: 15m
         labels:
           severity: critical
