@@ -51,6 +51,7 @@ export class Connections {
         ...forwarded,
         url: origin,
         path: pathname.replace(/\/$/, '') + path,
+        // If a kept connection breaks, nobody knows whether the request has run, and no other node could be asked.
         pool: isRepeatable ? this.#pool : undefined,
         // Members reach each other directly, as the mesh does.
         proxyVariables: {},
