@@ -29,8 +29,11 @@ export const limitYoungGeneration = (mebibytes: number): (() => void) => {
   const observer = new PerformanceObserver(decide)
   observer.observe({ entryTypes: ['gc'] })
   decide()
+  // So little survives in a small space that waking other threads for its collection costs more than they save.
+  setFlagsFromString('--no-parallel-scavenge')
   return () => {
     observer.disconnect()
     letGrow(true)
+    setFlagsFromString('--parallel-scavenge')
   }
 }

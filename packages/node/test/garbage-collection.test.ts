@@ -38,7 +38,7 @@ test('V8 marks a large heap in the background', async () => {
   const args = ['--expose-gc', '--input-type=module', '--eval', LARGE_HEAP]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   const isSet = (flag) => new RegExp(`(?:default|current): --${flag}$`, 'm').test(stdout)
-  assert.ok(isSet('concurrent-marking'))
+  assert.ok(isSet('concurrent-marking') && isSet('parallel-scavenge'))
   assert.equal(isSet('predictable'), process.versions.node.startsWith('24.'))
   assert.equal(isSet('no-incremental-marking-task'), process.versions.node.startsWith('20.'))
 })

@@ -28,6 +28,6 @@ const largestWith = async (NODE_OPTIONS) => {
 
 test('the young generation of a node grows to its limit and no further, unless the operator has chosen a size', async () => {
   const largest = await largestWith('')
-  assert.ok(largest >= 6 && largest <= 12, `${largest} MiB`)
-  assert.ok((await largestWith('--max-semi-space-size=32')) > 16)
+  assert.ok(largest >= 12 && largest <= 24, `${largest} MiB`)
+  assert.ok((await largestWith('--max-semi-space-size=32')) > 24)
 })
