@@ -3,14 +3,15 @@ import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 
+const MODULE = new URL('../dist/garbage-collection.js', import.meta.url)
+
 /** Keeps each object for a while, as a busy node does, and prints the largest size of the young generation in MiB. */
 const PROGRAM = `
   import { getHeapSpaceStatistics } from 'node:v8'
-  import { paceGarbageCollection } from '${new URL('../dist/garbage-collection.js', import.meta.url)}'
   const stop = paceGarbageCollection()
-  const kept = new Array(50_000)
+  const kept = new Array(200_000)
   let most = 0
-  for (let count = 0; count < 3_000_000; count++) {
+  for (let count = 0; count < 5_000_000; count++) {
     kept[count % kept.length] = { count, list: [count, count] }
     if (count % 5_000 > 0) continue
     await new Promise(setImmediate)
@@ -21,13 +22,18 @@ const PROGRAM = `
   console.log(Math.round(most / 2 ** 20))
 `
 
-const largestWith = async (NODE_OPTIONS) => {
-  const args = ['--input-type=module', '--eval', PROGRAM]
-  return Number((await promisify(execFile)(process.execPath, args, { env: { NODE_OPTIONS } })).stdout)
+const outputOf = async (program, NODE_OPTIONS = '') => {
+  const args = ['--input-type=module', '--eval', `import { paceGarbageCollection } from '${MODULE}'\n${program}`]
+  return (await promisify(execFile)(process.execPath, args, { env: { NODE_OPTIONS } })).stdout
 }
 
-test('the young generation of a node grows to its limit and no further, unless the operator has chosen a size', async () => {
-  const largest = await largestWith('')
+test('the young generation of a node grows to its limit and no further', async () => {
+  const largest = Number(await outputOf(PROGRAM))
   assert.ok(largest >= 12 && largest <= 24, `${largest} MiB`)
-  assert.ok((await largestWith('--max-semi-space-size=32')) > 24)
+})
+
+test('a node leaves its young generation alone if the operator has chosen a size', async () => {
+  const printFlags = "import v8 from 'node:v8'; paceGarbageCollection(); v8.setFlagsFromString('--help')"
+  const isChanged = async (options) => /: --no-parallel-scavenge$/m.test(await outputOf(printFlags, options))
+  assert.deepEqual([await isChanged(''), await isChanged('--max-semi-space-size=32')], [true, false])
 })
