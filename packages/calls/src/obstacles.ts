@@ -20,7 +20,7 @@ export const notRunning = (entity: EntityView): Obstacle => ({
 export const noTunnel = (entity: EntityView, team: string): Obstacle => ({
   reason: 'no_tunnel',
   cause: 'its watcher has no tunnel to a node',
-  remedy: `Read the log of ${watcherOf(entity)}. If its token was revoked or has expired, restart it with a new one, which the holder of the cluster key creates with \`rollcall team token ${team}\`. Otherwise check that it can open a WebSocket to the nodes in its --registry.`,
+  remedy: `Read the log of ${watcherOf(entity)}, and start it if it has stopped. If its token was revoked or has expired, restart it with a new one, which the holder of the cluster key creates with \`rollcall team token ${team}\`. Otherwise check that it can open a WebSocket to the nodes in its --registry.`,
 })
 
 /** For a service whose people log in through the cluster. */

@@ -249,11 +249,13 @@ test('callers behind one address have a line each if they have tokens', async (t
 })
 
 test('a sudden flood of reads without a token is rejected before any of them is late, and a write is not', async (t) => {
-  const { gateway } = await startGateway(t, {}, { clock: { ...systemClock, monotonicMs: () => 0 } })
+  const { gateway, log } = await startGateway(t, {}, { clock: { ...systemClock, monotonicMs: () => 0 } })
   const search = () => gateway.inject({ method: 'GET', url: '/v1/search?q=x' })
   await search()
   const reads = Array.from({ length: 520 }, search)
   const write = gateway.inject({ method: 'POST', url: '/v1/entities', payload: registration(1) })
   const codes = (await Promise.all(reads)).map(({ statusCode }) => statusCode)
   assert.deepEqual([codes[499], codes[519], (await write).statusCode], [200, 503, 201])
+  const warned = log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields.address)
+  assert.deepEqual(warned, ['127.0.0.1'], 'the log names the sender once')
 })

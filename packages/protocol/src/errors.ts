@@ -132,7 +132,7 @@ export const ERRORS = {
     exit: 4,
     retryable: true,
     meaning: 'A limit was reached.',
-    remedy: 'Wait, for the time in the Retry-After header if there is one.',
+    remedy: 'Wait, and try again. A Retry-After header says for how long.',
   },
   internal_error: {
     http: 500,
@@ -153,7 +153,7 @@ export const ERRORS = {
     exit: 5,
     retryable: true,
     meaning: 'The node has more requests than it can process. The request was not applied.',
-    remedy: 'Wait for the time in the Retry-After header, or use another node.',
+    remedy: 'Try again in a few seconds, or use another node.',
   },
   agent_offline: {
     http: 503,

@@ -82,5 +82,6 @@ const overloadFailure = (context: Transport, request: FastifyRequest, cost: Cost
   // Operators need the dashboard and their requests most while a node is overloaded. A page without one of its files is empty.
   if (cost === 'page' || allows(request.principal, 'read')) return undefined
   context.metrics.count('dropped_total', { queue: 'http', reason: 'overload' })
+  context.warnOfOverload(request)
   return fail('overloaded', 'this node has more requests than it can process; the request was not executed')
 }

@@ -3,6 +3,7 @@ import type { Caller } from '../access/caller.ts'
 import { statementReader } from '../access/forwarded-caller.ts'
 import type { HttpContext } from '../context.ts'
 import type { TlsSource } from './https-server.ts'
+import { overloadWarning } from './overload-warning.ts'
 import { RefusalPace } from './refusal-pace.ts'
 import { RequestQueue } from './request-queue.ts'
 import { ResponseOrder } from './response-order.ts'
@@ -11,6 +12,7 @@ import { UnreadBytes } from './unread-bytes.ts'
 export interface Transport extends HttpContext {
   readonly queue: RequestQueue
   readonly refusals: RefusalPace
+  readonly warnOfOverload: ReturnType<typeof overloadWarning>
   readonly order: ResponseOrder
   readonly unread: UnreadBytes
   readonly tls: TlsSource | undefined
@@ -22,6 +24,7 @@ export const makeTransport = (shared: HttpContext, tls: TlsSource | undefined): 
   ...shared,
   queue: new RequestQueue(shared.clock),
   refusals: new RefusalPace(shared.clock),
+  warnOfOverload: overloadWarning(shared),
   order: new ResponseOrder(),
   unread: new UnreadBytes(shared),
   tls,
