@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, test } from 'node:test'
 import { ManualClock } from '@rollcall/testkit'
-import { registration, startGateway, systemClock } from '../../gateway/test/support/harness.ts'
+import { accepting, registration, startGateway, systemClock } from '../../gateway/test/support/harness.ts'
 import { type RequestKind, RequestQueue } from '../src/server/request-queue.ts'
 
 describe('the request queue', () => {
@@ -231,7 +231,7 @@ test('a node holds back the refusals of a flood, and serves another caller meanw
   assert.equal(refused, 25)
   clock.advance(2_000)
   assert.deepEqual(new Set((await Promise.all(answers)).map(({ statusCode }) => statusCode)), new Set([429]))
-  assert.equal((await search('192.0.2.1')).statusCode, 429, 'the next one is not held back')
+  for (const _ of [1, 2]) assert.equal((await search('192.0.2.1')).statusCode, 429, 'the next ones are not held back')
 })
 
 test('callers behind one address have a line each if they have tokens', async (t) => {
@@ -258,4 +258,14 @@ test('a sudden flood of reads without a token is rejected before any of them is 
   assert.deepEqual([codes[499], codes[519], (await write).statusCode], [200, 503, 201])
   const warned = log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields.address)
   assert.deepEqual(warned, ['127.0.0.1'], 'the log names the sender once')
+})
+
+test('a caller with a token may begin more than 500 requests at once', async (t) => {
+  const clock = { ...systemClock, monotonicMs: () => 0 }
+  const { gateway } = await startGateway(t, {}, { clock, authenticator: accepting({ mine: 'search' }) })
+  const search = () =>
+    gateway.inject({ method: 'GET', url: '/v1/search?q=x', headers: { authorization: 'Bearer mine' } })
+  await search()
+  const answers = await Promise.all(Array.from({ length: 520 }, search))
+  assert.deepEqual(new Set(answers.map(({ statusCode }) => statusCode)), new Set([200]))
 })

@@ -6,7 +6,7 @@ const LARGE_HEAP_BYTES = 256 * 2 ** 20
 const CHECK_MS = 1_000
 /** V8 would let a busy heap grow to four times its live data before it collects. */
 const GROWTH_PERCENT = 30
-/** V8 doubles the size, so it is usually 16. With 8, reads would take a tenth longer. */
+/** V8 doubles the size, so it is usually 16. With 8, reads would take a twentieth longer. */
 const YOUNG_MEBIBYTES = 24
 /**
  * By the version of Node.js. V8 otherwise tries to mark any heap in half a second, and takes the main thread for that. Try a flag

@@ -29,7 +29,8 @@ const outputOf = async (program, NODE_OPTIONS = '') => {
 
 test('the young generation of a node grows to its limit and no further', async () => {
   const largest = Number(await outputOf(PROGRAM))
-  assert.ok(largest >= 12 && largest <= 24, `${largest} MiB`)
+  // On a machine with little memory, V8 itself stops at 8 MiB.
+  assert.ok(largest >= 6 && largest <= 24, `${largest} MiB`)
 })
 
 test('a node leaves its young generation alone if the operator has chosen a size', async () => {

@@ -35,12 +35,16 @@ export const receive = (context: Transport, reply: FastifyReply, done: HookHandl
 }
 
 /** Says whose line a request waits in. */
-export const callerKeyOf = ({ principal, forwarded, callerAddress }: FastifyRequest): string =>
-  principal.id === ANONYMOUS.id ? limitKeyOf(forwarded?.address || callerAddress) : principal.subject
+export const callerKeyOf = (request: FastifyRequest): string =>
+  request.principal.id === ANONYMOUS.id ? addressKeyOf(request) : request.principal.subject
+
+/** The callers of an edge node keep their own addresses. */
+const addressKeyOf = ({ forwarded, callerAddress }: FastifyRequest): string =>
+  limitKeyOf(forwarded?.address || callerAddress)
 
 const refuse = (context: Transport, reply: FastifyReply, failure: Failure): void => {
   if (context.isStopping()) sendFailure(reply, failure)
-  else context.refusals.pass(limitKeyOf(reply.request.callerAddress), () => sendFailure(reply, failure))
+  else context.refusals.pass(addressKeyOf(reply.request), () => sendFailure(reply, failure))
 }
 
 const kindOf = (cost: Cost): RequestKind => (cost === 'write' ? 'writes' : 'reads')

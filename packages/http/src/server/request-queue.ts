@@ -60,6 +60,7 @@ export class RequestQueue {
   #isTurnTaken = false
   #groupSize: number = GROUP.first
   #hasAccepted = false
+  #isPutOff = false
   #turnEndMs = Number.NEGATIVE_INFINITY
   #servesUntilMs = Number.NEGATIVE_INFINITY
   #lastCaller: string | undefined
@@ -125,10 +126,10 @@ export class RequestQueue {
     }
     setImmediate(this.#takeTurn)
     const startedMs = this.#clock.monotonicMs()
-    if (hasAccepted && startedMs >= this.#servesUntilMs) {
-      if (startedMs - this.#turnEndMs < ACCEPTING_MS) return
-      this.#servesUntilMs = startedMs + SERVING_MS
-    }
+    const wasPutOff = this.#isPutOff
+    this.#isPutOff = hasAccepted && startedMs >= this.#servesUntilMs && startedMs - this.#turnEndMs < ACCEPTING_MS
+    if (this.#isPutOff) return
+    if (wasPutOff && hasAccepted) this.#servesUntilMs = startedMs + SERVING_MS
     const started = this.#runGroup(startedMs)
     const resize = (): void => {
       this.#turnEndMs = this.#clock.monotonicMs()
