@@ -43,7 +43,9 @@ const agentAt = (registries: readonly string[], fetch?: Fetch): Agent => {
 
 const registered = async (name: string, registries: readonly string[] = urls()): Promise<Agent> => {
   const agent = agentAt(registries)
-  await agent.client.register({ name, entity_url: 'http://127.0.0.1:5000' })
+  const register = () => agent.client.register({ name, entity_url: 'http://127.0.0.1:5000' })
+  // These nodes accept a signature for only two seconds, and a busy machine can stand still for longer.
+  await register().catch((error) => (error.code === 'clock_skew' ? register() : Promise.reject(error)))
   return agent
 }
 

@@ -34,7 +34,7 @@ const LARGE_HEAP = `
   if (kept.length > 0) setFlagsFromString('--help')
 `
 
-test('V8 marks a large heap in the background', async () => {
+test('a large heap is marked in the background', async () => {
   const args = ['--expose-gc', '--input-type=module', '--eval', LARGE_HEAP]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   const isSet = (flag) => new RegExp(`(?:default|current): --${flag}$`, 'm').test(stdout)
