@@ -24,8 +24,12 @@ const SETTINGS = [
   'relay.agent_calls_per_minute=0',
 ]
 
+/** A call that an overloaded node rejects only lowers the rate. */
+const orRejected = (call) => () =>
+  call().catch((error) => (error.message.includes('"overloaded"') ? false : Promise.reject(error)))
+
 const rateOf = async (lanes) => {
-  const { answered, seconds } = await runLanes(lanes, TURN_SECONDS)
+  const { answered, seconds } = await runLanes(lanes.map(orRejected), TURN_SECONDS)
   return answered / seconds
 }
 
