@@ -3,8 +3,11 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, test } from 'node:test'
+import { ANONYMOUS } from '@rollcall/core'
 import { ManualClock } from '@rollcall/testkit'
 import { accepting, registration, startGateway, systemClock } from '../../gateway/test/support/harness.ts'
+import { nodeSigner } from '../../gateway/test/support/keys.ts'
+import { CALLER_HEADER, statementWriter } from '../src/access/forwarded-caller.ts'
 import { type RequestKind, RequestQueue } from '../src/server/request-queue.ts'
 
 describe('the request queue', () => {
@@ -232,6 +235,29 @@ test('a node holds back the refusals of a flood, and serves another caller meanw
   clock.advance(2_000)
   assert.deepEqual(new Set((await Promise.all(answers)).map(({ statusCode }) => statusCode)), new Set([429]))
   for (const _ of [1, 2]) assert.equal((await search('192.0.2.1')).statusCode, 429, 'the next ones are not held back')
+})
+
+test('the callers of an edge node have a line each, and the flood of one does not delay the first refusal of another', async (t) => {
+  const clock = new ManualClock()
+  const { gateway } = await startGateway(t, { 'limits.reads_per_address_per_minute': 0 }, { clock })
+  const statementOf = statementWriter(nodeSigner, clock)
+  const search = (address) => {
+    const headers = { [CALLER_HEADER]: statementOf({ principal: ANONYMOUS, address, isDenied: false }) }
+    return gateway.inject({ method: 'GET', url: '/v1/search?q=x', headers })
+  }
+  const addresses = ['192.0.2.1', '192.0.2.2']
+  for (const address of addresses) assert.equal((await search(address)).statusCode, 200)
+  const refused = [0, 0]
+  const floods = addresses.map((address, at) =>
+    Array.from({ length: 550 }, async () => {
+      if ((await search(address)).statusCode === 503) refused[at]++
+    }),
+  )
+  await Promise.all(floods[0].slice(0, 500))
+  assert.deepEqual(refused, [25, 1])
+  clock.advance(2_000)
+  await Promise.all(floods.flat())
+  assert.ok(refused[1] > 1, 'its further refusals were held back')
 })
 
 test('callers behind one address have a line each if they have tokens', async (t) => {
