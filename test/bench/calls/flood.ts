@@ -24,13 +24,13 @@ const SETTINGS = [
   'relay.agent_calls_per_minute=0',
 ]
 
-/** A call that an overloaded node rejects only lowers the rate. */
+/** A call that an overloaded node rejects is counted, and does not end the run. */
 const orRejected = (call) => () =>
   call().catch((error) => (error.message.includes('"overloaded"') ? false : Promise.reject(error)))
 
-const rateOf = async (lanes) => {
-  const { answered, seconds } = await runLanes(lanes.map(orRejected), TURN_SECONDS)
-  return answered / seconds
+const turnOf = async (lanes) => {
+  const { answered, failed, seconds } = await runLanes(lanes.map(orRejected), TURN_SECONDS)
+  return { rate: answered / seconds, rejected: failed }
 }
 
 /** Returns a function that measures one round. */
@@ -48,24 +48,27 @@ const prepare = async (stage) => {
     )
   await runLanes(lanes, 20, 10_000)
   const texts = Array.from({ length: 500 }, (_, number) => `found ${number * 17}`)
-  const ratesOf = async () => [await rateOf(lanes), await rateOf(lanes.slice(0, 1))]
+  const turnsOf = async () => [await turnOf(lanes), await turnOf(lanes.slice(0, 1))]
   let disables = 0
   return async () => {
-    const calm = await ratesOf()
+    const before = await turnsOf()
     const input = { url, texts, token: flooder, seconds: FLOOD_SECONDS, connections: CONNECTIONS }
     const flood = inOtherProcess(new URL('../load/overload.ts', import.meta.url), input)
     await pause(START_MS)
-    const flooded = await ratesOf()
+    const flooded = await turnsOf()
     const startedMs = performance.now()
     await post(`${url}/v1/rules`, admin, { action: 'disable', target: `bench/${server.name}:other_${disables++}` })
     const disableMs = performance.now() - startedMs
     const { searches } = await flood
+    // The speed of a shared machine drifts, so the flood is compared with the turns on both sides of it.
+    const calm = (await turnsOf()).map(({ rate }, at) => (rate + before[at].rate) / 2)
     const goal = { is: 'at least', value: 0.5 }
     return [
       { what: 'calls, 16 at a time, without the flood', value: calm[0], unit: '/s' },
-      { what: '… during the flood, to that', value: flooded[0] / calm[0], unit: '×', goal },
+      { what: '… during the flood, to that', value: flooded[0].rate / calm[0], unit: '×', goal },
       { what: 'calls, one at a time, without the flood', value: calm[1], unit: '/s' },
-      { what: '… during the flood, to that', value: flooded[1] / calm[1], unit: '×', goal },
+      { what: '… during the flood, to that', value: flooded[1].rate / calm[1], unit: '×', goal },
+      { what: 'calls that were rejected during the flood', value: flooded[0].rejected + flooded[1].rejected, unit: '' },
       { what: "an admin's disable during the flood", value: disableMs, unit: 'ms' },
       { what: 'searches of the flood that were served', value: searches.served / FLOOD_SECONDS, unit: '/s' },
     ]
