@@ -17,6 +17,17 @@ const MARK_IN_BACKGROUND: Readonly<Record<number, string>> = {
   24: '--predictable',
 }
 
+const MAJOR_VERSION = Number.parseInt(process.versions.node, 10)
+
+/**
+ * V8 frees short-lived buffers in a quick collection once they take four times the greatest capacity of a young generation. On
+ * Node.js 24 that is so much that it collects the whole heap first, for every twenty results of 1 MB. The flag does not resize a
+ * heap that exists.
+ */
+const freeBuffersEarly = (): void => {
+  if (MAJOR_VERSION === 24) setFlagsFromString('--scavenger-max-new-space-capacity-mb=4')
+}
+
 /**
  * Collects a small heap early (decision 014), and leaves a large one to V8's own pace and background threads (decision 015).
  * Applies to the whole process, also if the heap shrinks again.
@@ -27,13 +38,14 @@ export const paceGarbageCollection = (): (() => void) => {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
   // With so little room, V8 would begin the next full collection at each large result of a call.
   setFlagsFromString('--incremental-marking-soft-trigger=95')
+  freeBuffersEarly()
   const liftLimit = limitYoungGeneration(YOUNG_MEBIBYTES)
   const timer = setInterval(() => {
     if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return
     liftLimit()
     setFlagsFromString('--heap-growing-percent=0')
     setFlagsFromString('--incremental-marking-soft-trigger=0')
-    const flag = MARK_IN_BACKGROUND[Number.parseInt(process.versions.node, 10)]
+    const flag = MARK_IN_BACKGROUND[MAJOR_VERSION]
     if (flag !== undefined) setFlagsFromString(flag)
     clearInterval(timer)
   }, CHECK_MS)

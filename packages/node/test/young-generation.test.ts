@@ -38,3 +38,25 @@ test('a node leaves its young generation alone if the operator has chosen a size
   const isChanged = async (options) => /: --no-parallel-scavenge$/m.test(await outputOf(printFlags, options))
   assert.deepEqual([await isChanged(''), await isChanged('--max-semi-space-size=32')], [true, false])
 })
+
+/** Drops 500 MB of buffers, as a node that passes on large results does, and prints the kinds of collections. */
+const BUFFERS = `
+  import { GCProfiler } from 'node:v8'
+  const stop = paceGarbageCollection()
+  const profiler = new GCProfiler()
+  profiler.start()
+  for (let count = 0; count < 2_000; count++) {
+    Buffer.alloc(250_000)
+    await new Promise(setImmediate)
+  }
+  console.log(JSON.stringify(profiler.stop().statistics.map(({ gcType }) => gcType)))
+  stop()
+`
+
+const skip = Number.parseInt(process.versions.node, 10) > 24 && 'V8 has no flag for this after Node.js 24'
+
+test('a node frees the buffers of large results without collecting its whole heap', { skip }, async () => {
+  const kinds = JSON.parse(await outputOf(BUFFERS))
+  const [quick, full] = ['Scavenge', 'MarkSweepCompact'].map((kind) => kinds.filter((one) => one === kind).length)
+  assert.ok(quick > full, `${quick} quick and ${full} full collections`)
+})
