@@ -178,8 +178,8 @@ export const isQuick = (path: string): boolean =>
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
 /**
- * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside the container test, which
- * leaves a processor idle. `faults` belongs to `.ci/run --faults`.
+ * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside `main`, and `oldest`
+ * beside the container test. `faults` belongs to `.ci/run --faults`.
  */
 export function partOf(path: string): 'quick' | 'main' | 'oldest' | 'seeds' | 'faults' {
   if (isQuick(path)) return 'quick'
