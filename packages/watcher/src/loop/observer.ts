@@ -69,6 +69,7 @@ export class Observer {
   /** The last reading, if the server demanded a login. */
   #login: { readonly result: CheckResult; readonly isOnlyForTools: boolean } | undefined
   #wasCostly = false
+  #isVisiting = false
   /** A reading that runs beside the owner's check. */
   #reading: Promise<void> | undefined
 
@@ -90,7 +91,10 @@ export class Observer {
       (key) => target[key] !== this.#target[key],
     )
     this.#target = target
-    if (isUrgent) this.#wake.abort()
+    if (!isUrgent) return
+    this.#wake.abort()
+    // The address of a removed container answers nothing, so the visit would last for all of its timeouts.
+    if (this.#isVisiting && target.down !== undefined) this.#count(NOT_CHECKED)
   }
 
   get localServer(): StdioServer | undefined {
@@ -177,7 +181,9 @@ export class Observer {
     const { clock } = this.#shared
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       this.#wake = new AbortController()
+      this.#isVisiting = true
       await this.#visit(signal)
+      this.#isVisiting = false
       if (signal.aborted) break
       if (this.#reading === undefined) this.#listener.onVisited(this.#probe !== undefined)
       const startMs = clock.monotonicMs()
@@ -208,7 +214,7 @@ export class Observer {
     const { down, check: own, headers, internalHost } = this.#target
     const [probe, times] = [this.#probe, this.#times]
     this.#wasCostly = false
-    if (down !== undefined) return this.#judge({ outcome: 'unreachable', cause: down }, { isCertain: true })
+    if (down !== undefined) return this.#judge(NOT_CHECKED)
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
     const options = { headers, identity: this.#identity, internalHost, timeoutMs: this.#timeoutMs, signal }
     if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
@@ -296,10 +302,17 @@ export class Observer {
 
   async #judge(result: CheckResult, how?: Parameters<Verdict['add']>[1]): Promise<void> {
     if (this.#stop.signal.aborted) return
-    this.#verdict.add(result, how)
-    if (!isAlive(result)) this.#times.onFailure()
-    this.#listener.onResult(result)
+    this.#count(result, how)
     // A local server that hangs is started again by the next reading.
     if (this.#verdict.isUp === false && this.#target.check === undefined) await this.#probe?.close()
+  }
+
+  /** What the source knows counts instead of the result, which may be from before the target went down. */
+  #count(found: CheckResult, how?: Parameters<Verdict['add']>[1]): void {
+    const { down } = this.#target
+    const result: CheckResult = down === undefined ? found : { outcome: 'unreachable', cause: down }
+    this.#verdict.add(result, down === undefined ? how : { isCertain: true })
+    if (!isAlive(result)) this.#times.onFailure()
+    this.#listener.onResult(result)
   }
 }
