@@ -1,8 +1,9 @@
 /** The commands with which an operator rebuilds a cluster. */
 import assert from 'node:assert/strict'
-import { copyFileSync, rmSync } from 'node:fs'
+import { copyFileSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { MEMBERSHIP_FILE } from '@rollcall/data'
 import { until } from '../e2e/support/wait.ts'
 import { LocalCluster } from './local-cluster.ts'
 import { CLOSED, operatorOf, statusAt } from './policy-support.ts'
@@ -34,6 +35,9 @@ test('an invitation names the port at which the node listens, unless another is 
 test('after the loss of all nodes, the steps that restore prints lead to a healthy cluster', async (t) => {
   const { cluster, a, data, copyKey } = await setUp(t)
   const b = await cluster.start('b', [])
+  // A node saves the address of a member a moment after it has joined, and only then is it in a backup.
+  const [port] = /\/tcp\/\d+\//.exec(b.meshAddresses[0])
+  await until(30_000, 'the saved address', async () => readFileSync(join(data, MEMBERSHIP_FILE), 'utf8').includes(port))
   const file = join(cluster.folder, 'backup')
   await cluster.command(`backup ${file} --online --token ${await cluster.mint('--scope admin')}`)
   for (const node of [a, b]) await cluster.stop(node)
