@@ -30,6 +30,11 @@ const COSTLY_RETRY = { baseMs: 1_000, capMs: 60_000 }
 const GAP_MS = 1_000
 const NOT_CHECKED: CheckResult = { outcome: 'answers', cause: 'not checked' }
 
+type Finding = Parameters<Verdict['add']>
+
+/** The source knows that the target is down, so no check has to confirm it. */
+const knownDown = (cause: string): Finding => [{ outcome: 'unreachable', cause }, { isCertain: true }]
+
 /** Equal for two targets that one observer can serve, so that an edit of the others costs the server no reading. */
 export const observedPart = (target: Target): string => {
   const { address, command, isSecretUrl, protocol, check, headers, publishesPrivateTools, timeoutMs, refreshMs } =
@@ -94,7 +99,7 @@ export class Observer {
     if (!isUrgent) return
     this.#wake.abort()
     // The address of a removed container answers nothing, so the visit would last for all of its timeouts.
-    if (this.#isVisiting && target.down !== undefined) this.#count(NOT_CHECKED)
+    if (this.#isVisiting && target.down !== undefined) this.#count(...knownDown(target.down))
   }
 
   get localServer(): StdioServer | undefined {
@@ -214,7 +219,7 @@ export class Observer {
     const { down, check: own, headers, internalHost } = this.#target
     const [probe, times] = [this.#probe, this.#times]
     this.#wasCostly = false
-    if (down !== undefined) return this.#judge(NOT_CHECKED)
+    if (down !== undefined) return this.#judge(...knownDown(down))
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
     const options = { headers, identity: this.#identity, internalHost, timeoutMs: this.#timeoutMs, signal }
     if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
@@ -300,18 +305,17 @@ export class Observer {
     return found
   }
 
-  async #judge(result: CheckResult, how?: Parameters<Verdict['add']>[1]): Promise<void> {
+  async #judge(...found: Finding): Promise<void> {
     if (this.#stop.signal.aborted) return
-    this.#count(result, how)
+    const { down } = this.#target
+    // A late answer must not bring back a target that went down during the check.
+    this.#count(...(down === undefined ? found : knownDown(down)))
     // A local server that hangs is started again by the next reading.
     if (this.#verdict.isUp === false && this.#target.check === undefined) await this.#probe?.close()
   }
 
-  /** What the source knows counts instead of the result, which may be from before the target went down. */
-  #count(found: CheckResult, how?: Parameters<Verdict['add']>[1]): void {
-    const { down } = this.#target
-    const result: CheckResult = down === undefined ? found : { outcome: 'unreachable', cause: down }
-    this.#verdict.add(result, down === undefined ? how : { isCertain: true })
+  #count(...[result, how]: Finding): void {
+    this.#verdict.add(result, how)
     if (!isAlive(result)) this.#times.onFailure()
     this.#listener.onResult(result)
   }
