@@ -18,14 +18,16 @@ const MARK_IN_BACKGROUND: Readonly<Record<number, string>> = {
 }
 
 const MAJOR_VERSION = Number.parseInt(process.versions.node, 10)
+/** The default of `--scavenger-max-new-space-capacity-mb` on Node.js 24. */
+const V8_CAPACITY_MB = 32
 
 /**
  * V8 frees short-lived buffers in a quick collection once they take four times the greatest capacity of a young generation. On
  * Node.js 24 that is so much that it collects the whole heap first, for every twenty results of 1 MB. The flag does not resize a
- * heap that exists.
+ * heap that exists, but it limits the young generation of threads that start later.
  */
-const freeBuffersEarly = (): void => {
-  if (MAJOR_VERSION === 24) setFlagsFromString('--scavenger-max-new-space-capacity-mb=4')
+const freeBuffersEarly = (isEarly: boolean): void => {
+  if (MAJOR_VERSION === 24) setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${isEarly ? 4 : V8_CAPACITY_MB}`)
 }
 
 /**
@@ -38,7 +40,7 @@ export const paceGarbageCollection = (): (() => void) => {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
   // With so little room, V8 would begin the next full collection at each large result of a call.
   setFlagsFromString('--incremental-marking-soft-trigger=95')
-  freeBuffersEarly()
+  freeBuffersEarly(true)
   const liftLimit = limitYoungGeneration(YOUNG_MEBIBYTES)
   const timer = setInterval(() => {
     if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return
@@ -52,6 +54,7 @@ export const paceGarbageCollection = (): (() => void) => {
   return () => {
     clearInterval(timer)
     liftLimit()
+    freeBuffersEarly(false)
   }
 }
 

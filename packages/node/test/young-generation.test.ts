@@ -60,3 +60,20 @@ test('a node frees the buffers of large results without collecting its whole hea
   const [quick, full] = ['Scavenge', 'MarkSweepCompact'].map((kind) => kinds.filter((one) => one === kind).length)
   assert.ok(quick > full, `${quick} quick and ${full} full collections`)
 })
+
+/** Prints the limit of a new thread's young generation, before a node starts and after it has stopped. */
+const THREADS = `
+  import { once } from 'node:events'
+  import { Worker } from 'node:worker_threads'
+  const report = "const { parentPort, resourceLimits } = require('node:worker_threads'); parentPort.postMessage(resourceLimits)"
+  const limit = async () => (await once(new Worker(report, { eval: true, execArgv: [] }), 'message'))[0].maxYoungGenerationSizeMb
+  const before = await limit()
+  paceGarbageCollection()()
+  console.log(JSON.stringify([before, await limit()]))
+`
+
+test('a program that has stopped its node starts threads with their usual young generation', async () => {
+  const [before, after] = JSON.parse(await outputOf(THREADS))
+  assert.ok(before > 0)
+  assert.equal(after, before)
+})
