@@ -11,52 +11,62 @@ import { isActive, startRegistry } from './support/registry.ts'
 
 const { node, shown } = await startRegistry()
 
+/** Watches a server until it is active, and then lets one check hang. `report` changes what the source says about it. */
+const withHangingCheck = async (t, name) => {
+  const held = []
+  let hangs = false
+  const server = await serve({ '/': (_, response) => (hangs ? held.push(response) : response.end()) })
+  const target = {
+    ...targetOf({ name, url: server.url, protocol: 'http', check: '/' }),
+    intervalMs: 100,
+    timeoutMs: 600_000,
+  }
+  let want = (_) => assert.fail('the source is not followed')
+  const follow = async (listener, signal) => {
+    want = listener.want
+    want([target])
+    await once(signal, 'abort')
+  }
+  const events = []
+  const watcher = new Watcher({
+    registry: { registries: [node.url] },
+    sources: [{ name, follow }],
+    identity: { seed: randomBytes(32), name },
+    onEvent: ({ kind }) => ['up', 'down'].includes(kind) && events.push(kind),
+  })
+  t.after(() => watcher.stop().then(() => server.close()))
+  await shown(name, isActive)
+  hangs = true
+  await until(60_000, 'a check that hangs', async () => held.length > 0)
+  hangs = false
+  return { held: held[0], events, report: (change) => want([{ ...target, ...change }]) }
+}
+
 for (const [end, state] of [
   ['stopped', 'stopped'],
   ['crashed', 'failed'],
 ])
   test(`an instance that its source reports as ${end} does not wait for a check that hangs`, async (t) => {
-    const held = []
-    let hangs = false
-    const server = await serve({ '/': (_, response) => (hangs ? held.push(response) : response.end()) })
-    const target = {
-      ...targetOf({ name: end, url: server.url, protocol: 'http', check: '/' }),
-      intervalMs: 100,
-      timeoutMs: 600_000,
-    }
-    const events = []
-    let want = (_) => assert.fail('the source is not followed')
-    const follow = async (listener, signal) => {
-      want = listener.want
-      want([target])
-      await once(signal, 'abort')
-    }
-    const watcher = new Watcher({
-      registry: { registries: [node.url] },
-      sources: [{ name: end, follow }],
-      identity: { seed: randomBytes(32), name: end },
-      onEvent: ({ kind }) => events.push(kind),
-    })
-    t.after(() => watcher.stop().then(() => server.close()))
-    const holdCheck = () => until(60_000, 'a check that hangs', async () => held.length > 0)
-    await shown(end, isActive)
-    hangs = true
-    await holdCheck()
-
-    want([{ ...target, down: 'the container was removed', end }])
+    const { report } = await withHangingCheck(t, end)
+    report({ down: 'the container was removed', end })
     await shown(end, (entity) => entity.state === state)
-
-    // A late answer must not bring it back. The watcher ends the connection once it has read the status.
-    const late = held.pop()
-    late.write('an endless body')
-    await once(late, 'close')
-    want([target])
-    await holdCheck()
-    assert.deepEqual(
-      events.filter((kind) => kind === 'up' || kind === 'down'),
-      ['down'],
-    )
-    hangs = false
-    held.pop().end()
-    await shown(end, isActive)
   })
+
+test('an instance that returns does not wait for the check of its predecessor', async (t) => {
+  const { report } = await withHangingCheck(t, 'returns')
+  report({ down: 'the container was removed', end: 'stopped' })
+  await shown('returns', (entity) => entity.state === 'stopped')
+  report({})
+  await shown('returns', isActive)
+})
+
+test('a late answer does not bring back an instance that its source reports as down', async (t) => {
+  const { held, events, report } = await withHangingCheck(t, 'late')
+  const closed = once(held, 'close')
+  report({ down: 'the container was removed', end: 'stopped' })
+  // The watcher ends the connection once it has read the status, or has given up the check.
+  held.write('an endless body')
+  await closed
+  await shown('late', (entity) => entity.state === 'stopped')
+  assert.deepEqual(events, ['down'])
+})

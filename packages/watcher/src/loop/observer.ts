@@ -67,6 +67,8 @@ export class Observer {
   readonly #times: ReadingTimes
   readonly #probe: Probe | undefined
   readonly #stop = new AbortController()
+  /** Ends the checks and readings that are under way, and drops their results. */
+  #requests = new AbortController()
   #calls: Promise<void> | undefined
   readonly #running: Promise<void>
   #target: Target
@@ -98,8 +100,11 @@ export class Observer {
     this.#target = target
     if (!isUrgent) return
     this.#wake.abort()
-    // The address of a removed container answers nothing, so the visit would last for all of its timeouts.
-    if (this.#isVisiting && target.down !== undefined) this.#count(...knownDown(target.down))
+    if (target.down === undefined) return
+    // The address of a removed container answers nothing, and its successor must not wait for the timeouts.
+    this.#requests.abort()
+    // The visit may still be waiting for its turn behind the checks of other targets.
+    if (this.#isVisiting) this.#count(...knownDown(target.down))
   }
 
   get localServer(): StdioServer | undefined {
@@ -127,6 +132,7 @@ export class Observer {
   stop(calls?: Promise<void>): Promise<void> {
     this.#calls ??= calls
     this.#stop.abort()
+    this.#requests.abort()
     this.#wake.abort()
     return this.#running
   }
@@ -186,8 +192,9 @@ export class Observer {
     const { clock } = this.#shared
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       this.#wake = new AbortController()
+      if (this.#requests.signal.aborted) this.#requests = new AbortController()
       this.#isVisiting = true
-      await this.#visit(signal)
+      await this.#visit(this.#requests.signal)
       this.#isVisiting = false
       if (signal.aborted) break
       if (this.#reading === undefined) this.#listener.onVisited(this.#probe !== undefined)
@@ -219,16 +226,16 @@ export class Observer {
     const { down, check: own, headers, internalHost } = this.#target
     const [probe, times] = [this.#probe, this.#times]
     this.#wasCostly = false
-    if (down !== undefined) return this.#judge(...knownDown(down))
+    if (down !== undefined) return this.#judge(signal, ...knownDown(down))
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
     const options = { headers, identity: this.#identity, internalHost, timeoutMs: this.#timeoutMs, signal }
-    if (typeof own !== 'object') await this.#judge(NOT_CHECKED)
-    else await this.#judge(...(await this.#timed(() => check(own, options))))
+    if (typeof own !== 'object') await this.#judge(signal, NOT_CHECKED)
+    else await this.#judge(signal, ...(await this.#timed(() => check(own, options))))
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
     if (probe === undefined || this.#reading !== undefined) return
-    if (isDue) await this.#besideChecks(this.#read(probe, signal), signal)
+    if (isDue) await this.#besideChecks(this.#read(probe, signal))
     else if (this.#target.callable !== undefined && times.wasRead && this.#verdict.failures === 0)
-      await this.#besideChecks(this.#checkForCallers(probe, signal), signal)
+      await this.#besideChecks(this.#checkForCallers(probe, signal))
   }
 
   /** The owner's check does not show whether a call could pass. A reading decides, once the endpoint answers otherwise than at the last. */
@@ -242,13 +249,13 @@ export class Observer {
   }
 
   /** An endpoint that hangs must not delay a check of something else. */
-  async #besideChecks(reading: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  async #besideChecks(reading: Promise<unknown>): Promise<void> {
     const done = new AbortController()
     let isLate = false
     this.#reading = reading.then(() => {
       this.#reading = undefined
       done.abort()
-      if (!isLate || signal.aborted) return
+      if (!isLate || this.#stop.signal.aborted) return
       this.#listener.onVisited(true)
       this.#wake.abort()
     })
@@ -266,9 +273,10 @@ export class Observer {
       const needsReading = isAlive(result)
         ? times.isOutdated || isAdmittedNow
         : result.outcome !== 'unreachable' || (result.status === 404 && times.dueInMs === 0)
-      if (!needsReading) return this.#judge(isAlive(result) && login?.isOnlyForTools ? login.result : result, how)
+      if (!needsReading)
+        return this.#judge(signal, isAlive(result) && login?.isOnlyForTools ? login.result : result, how)
     }
-    await this.#judge(await this.#read(probe, signal))
+    await this.#judge(signal, await this.#read(probe, signal))
   }
 
   /** A server whose callers log in is expected to refuse a check. */
@@ -292,7 +300,11 @@ export class Observer {
     let found = await this.#shared.readings.pass(() =>
       dependsOnCaller(logins) ? readWithLogin(probe, logins, signal) : probe.read(signal),
     )
-    if (signal.aborted) return found
+    if (signal.aborted) {
+      // The reading is still due when the target returns.
+      this.#times.onChange()
+      return found
+    }
     const isGreeted = found.transport !== undefined
     if (!isAlive(found)) await probe.close()
     if (this.#target.self?.needsOnlyHandshake && found.outcome === 'unreachable' && isGreeted)
@@ -305,11 +317,9 @@ export class Observer {
     return found
   }
 
-  async #judge(...found: Finding): Promise<void> {
-    if (this.#stop.signal.aborted) return
-    const { down } = this.#target
-    // A late answer must not bring back a target that went down during the check.
-    this.#count(...(down === undefined ? found : knownDown(down)))
+  async #judge(signal: AbortSignal, ...found: Finding): Promise<void> {
+    if (signal.aborted) return
+    this.#count(...found)
     // A local server that hangs is started again by the next reading.
     if (this.#verdict.isUp === false && this.#target.check === undefined) await this.#probe?.close()
   }
