@@ -22,9 +22,9 @@ const MAJOR_VERSION = Number.parseInt(process.versions.node, 10)
 const V8_CAPACITY_MB = 32
 
 /**
- * V8 frees short-lived buffers in a quick collection once they take four times the greatest capacity of a young generation. On
- * Node.js 24 that is so much that it collects the whole heap first, for every twenty results of 1 MB. The flag does not resize a
- * heap that exists, but it limits the young generation of threads that start later.
+ * V8 frees short-lived buffers in a quick collection once they take four times the value of this flag. On Node.js 24 the default
+ * is so high that V8 collects the whole heap first, for every twenty results of 1 MB. That costs even more in a large heap, so
+ * the flag stays set there. It does not resize a heap that exists, but it limits the young generation of threads that start later.
  */
 const freeBuffersEarly = (isEarly: boolean): void => {
   if (MAJOR_VERSION === 24) setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${isEarly ? 4 : V8_CAPACITY_MB}`)
