@@ -155,6 +155,25 @@ test('a container is inspected if the list does not tell its health', async (t) 
   )
 })
 
+test('the end of a container is noticed if the list shows it later than the event', async (t) => {
+  const mock = await mockEngine({})
+  const end = new AbortController()
+  const downs = []
+  const listener = { want: ([target]) => downs.push(target.down), warn: assert.fail }
+  mock.run({ web: { 'rollcall.url': 'http://a.example' } })
+  const followed = dockerSource(new DockerEngine({ DOCKER_HOST: mock.host }), {}).follow(listener, end.signal)
+  t.after(() => {
+    end.abort()
+    return followed.finally(mock.close)
+  })
+  await until(30_000, 'the first list', async () => downs.length > 0)
+  const showInList = mock.kill('web')
+  // The regular lists would take minutes for this.
+  await until(30_000, 'ten more lists', async () => downs.length > 10)
+  showInList()
+  await until(30_000, 'the end', async () => downs.at(-1) === 'the container exited with code 137')
+})
+
 const targetsOf = (...containers) => {
   const running = { State: 'running', NetworkSettings: { Networks: { net: { IPAddress: '192.0.2.1' } } } }
   const all = containers.map((one, at) => ({ ...running, Names: ['/web'], Created: at, ...one }))

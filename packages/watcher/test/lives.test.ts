@@ -58,3 +58,15 @@ test('a new program is starting, unless it replaces one that has failed', () => 
   move('c')
   assert.deepEqual([check(false), check(true)], ['failed', undefined])
 })
+
+test('a list that shows an ended container as running is believed after a while, since its start may have been missed', () => {
+  const lives = new Lives()
+  const isStale = (State) => lives.isStale([{ Id: 'c', State }])
+  lives.onEvents(die('1'), 0)
+  assert.deepEqual([isStale('exited'), isStale('running')], [false, true])
+  assert.equal(Array.from({ length: 100 }, () => isStale('running')).at(-1), false)
+  lives.onEvents(start, 0)
+  assert.equal(isStale('running'), false)
+  lives.onEvents(die('1'), 0)
+  assert.equal(isStale('running'), true)
+})

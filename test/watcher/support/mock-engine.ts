@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 /** @param at the path of a socket, or else the path and the TLS options of a port on loopback. */
 export const mockEngine = async (at: string | { readonly basePath?: string; readonly tls?: ServerOptions }) => {
   const { basePath = '', tls } = typeof at === 'string' ? {} : at
-  let containers: object[] = []
+  let containers: Record<string, unknown>[] = []
   let inspect = (_name: string): object | number => 404
   const info = { Name: 'engine', ID: 'first' }
   const streams = new Set<ServerResponse>()
@@ -39,6 +39,14 @@ export const mockEngine = async (at: string | { readonly basePath?: string; read
         Labels,
       }))
       for (const stream of streams) stream.write('{}\n')
+    },
+    /** Announces the end of a container, which stays in the list as running until the returned function is called. */
+    kill: (name: string): (() => void) => {
+      const event = { Action: 'die', Actor: { ID: name, Attributes: { exitCode: '137' } } }
+      for (const stream of streams) stream.write(`${JSON.stringify(event)}\n`)
+      return () => {
+        containers = containers.map((one) => (one.Id === name ? { ...one, State: 'exited' } : one))
+      }
     },
     close: (): void => server.close().closeAllConnections(),
   }

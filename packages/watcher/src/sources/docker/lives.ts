@@ -13,6 +13,8 @@ interface Life {
   exitCode?: number
   /** The engine restarts a container sooner than its crash shows in a list. */
   followsCrash?: boolean
+  /** Lists that have shown it as running after its end. */
+  staleLists?: number
 }
 
 /** SIGINT, SIGQUIT, SIGTERM, and SIGWINCH, with which httpd stops. Others ask for a reload. */
@@ -20,6 +22,8 @@ const STOP_SIGNALS = ['2', '3', '15', '28']
 /** A program that still runs after this time has ignored the signal. */
 const STOP_MS = 600_000
 const [BY_SIGTERM, BY_SIGKILL] = [143, 137]
+/** After so many, the list is right, and the event of a new start was lost. */
+const STALE_LISTS_MAX = 25
 const LIVES_MAX = 20_000
 const LINE_CHARS_MAX = 2 ** 20
 
@@ -39,6 +43,18 @@ export class Lives {
 
   onReconnect(): void {
     this.#line = ''
+  }
+
+  /** Docker 20 announces the end of a container before its list shows it, and may send no further event. Call it once per list. */
+  isStale(containers: readonly JsonObject[]): boolean {
+    let isStale = false
+    for (const { Id: id, State: state } of containers) {
+      const life = this.#lives.get(String(id))
+      if (state !== 'running' || life?.exitCode === undefined) continue
+      life.staleLists = (life.staleLists ?? 0) + 1
+      isStale ||= life.staleLists <= STALE_LISTS_MAX
+    }
+    return isStale
   }
 
   /** Returns what a target needs to know of the life of its container. `isRemoved`: this was its last entry in the list. */

@@ -53,7 +53,7 @@ const follow = async (
         const containers = await inspector.completed(await engine.containers(connection.signal), connection.signal)
         to.want(known.update(containers, performance.now()), known.unreadable)
         failures = 0
-        await pause(systemClock, LIST_MS, changed.signal)
+        if (!known.lives.isStale(containers)) await pause(systemClock, LIST_MS, changed.signal)
         await pause(systemClock, GATHER_MS, connection.signal)
       }
       throw new Error('the stream of events ended')
