@@ -23,8 +23,8 @@ const V8_CAPACITY_MB = 32
 
 /**
  * V8 frees short-lived buffers in a quick collection once they take four times the value of this flag. On Node.js 24 the default
- * is so high that V8 collects the whole heap first, for every twenty results of 1 MB. That costs even more in a large heap, so
- * the flag stays set there. It does not resize a heap that exists, but it limits the young generation of threads that start later.
+ * is so high that V8 collects the whole heap first, for every twenty results of 1 MB. The flag stays set when the heap grows
+ * large, since that then costs even more. It does not resize a heap that exists, but it limits the young generation of later threads.
  */
 const freeBuffersEarly = (isEarly: boolean): void => {
   if (MAJOR_VERSION === 24) setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${isEarly ? 4 : V8_CAPACITY_MB}`)

@@ -35,6 +35,8 @@ export const withToolsOfOthers = async (
     if (!isSpared && !credential.isRefused && !signal.aborted && (before?.added.length || left > 0)) {
       const access = new WatcherAccess(logins, credential)
       const listed = withoutSecrets(await probe.read(signal, access), access.secrets).tools
+      // A reading that was given up must not spare this member for a day.
+      if (signal.aborted) break
       const added = listed?.filter(({ name }) => !tools.has(name)) ?? before?.added ?? []
       if (added.length === 0) left--
       readings.set(credential, { known, added, atMs: performance.now() })

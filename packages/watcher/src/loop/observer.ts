@@ -197,7 +197,8 @@ export class Observer {
       await this.#visit(this.#requests.signal)
       this.#isVisiting = false
       if (signal.aborted) break
-      if (this.#reading === undefined) this.#listener.onVisited(this.#probe !== undefined)
+      if (this.#reading === undefined && !this.#requests.signal.aborted)
+        this.#listener.onVisited(this.#probe !== undefined)
       const startMs = clock.monotonicMs()
       const delayMs = this.#delayMs(isFirst)
       await pause(clock, delayMs, this.#wake.signal)
@@ -233,9 +234,9 @@ export class Observer {
     else await this.#judge(signal, ...(await this.#timed(() => check(own, options))))
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
     if (probe === undefined || this.#reading !== undefined) return
-    if (isDue) await this.#besideChecks(this.#read(probe, signal))
+    if (isDue) await this.#besideChecks(this.#read(probe, signal), signal)
     else if (this.#target.callable !== undefined && times.wasRead && this.#verdict.failures === 0)
-      await this.#besideChecks(this.#checkForCallers(probe, signal))
+      await this.#besideChecks(this.#checkForCallers(probe, signal), signal)
   }
 
   /** The owner's check does not show whether a call could pass. A reading decides, once the endpoint answers otherwise than at the last. */
@@ -249,14 +250,14 @@ export class Observer {
   }
 
   /** An endpoint that hangs must not delay a check of something else. */
-  async #besideChecks(reading: Promise<unknown>): Promise<void> {
+  async #besideChecks(reading: Promise<unknown>, signal: AbortSignal): Promise<void> {
     const done = new AbortController()
     let isLate = false
     this.#reading = reading.then(() => {
       this.#reading = undefined
       done.abort()
-      if (!isLate || this.#stop.signal.aborted) return
-      this.#listener.onVisited(true)
+      if (!isLate) return
+      if (!signal.aborted) this.#listener.onVisited(true)
       this.#wake.abort()
     })
     await pause(this.#shared.clock, CONFIRM_MS, done.signal)

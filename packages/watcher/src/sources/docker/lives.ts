@@ -22,7 +22,7 @@ const STOP_SIGNALS = ['2', '3', '15', '28']
 /** A program that still runs after this time has ignored the signal. */
 const STOP_MS = 600_000
 const [BY_SIGTERM, BY_SIGKILL] = [143, 137]
-/** After so many, the list is right, and the event of a new start was lost. */
+/** If this many lists still show an ended container as running, we assume that the event of its next start was lost. */
 const STALE_LISTS_MAX = 25
 const LIVES_MAX = 20_000
 const LINE_CHARS_MAX = 2 ** 20
@@ -92,7 +92,10 @@ export class Lives {
     if (action === 'kill' && STOP_SIGNALS.includes(String(signal))) life.askedMs = nowMs
     else if (action === 'kill') life.isKilled ||= String(signal) === '9'
     else if (action === 'oom') life.isOutOfMemory = true
-    else if (action !== 'start') life.exitCode = Number(exitCode ?? ofPodman ?? 0)
+    else if (action !== 'start') {
+      life.exitCode = Number(exitCode ?? ofPodman ?? 0)
+      life.staleLists = 0
+    }
     this.#lives.delete(id)
     const [oldest = id] = this.#lives.set(id, life).keys()
     if (this.#lives.size > LIVES_MAX) this.#lives.delete(oldest)
