@@ -82,6 +82,27 @@ describe('a clock that is set back', () => {
     assert.equal(node.shown(client.id), 'inactive')
     assert.deepEqual(publish, [])
   })
+
+  test('C7: a silence that counted while it was ahead does not block later beats, even after a restart', () => {
+    for (const restarts of [false, true]) {
+      const { cluster, client } = started(1)
+      const node = cluster.at(0)
+      const [peer] = nodeKeys(2).filter(({ id }) => id !== node.id)
+      assert.ok(peer)
+      client.beat()
+      node.offsetMs = HOUR_MS
+      const silence = { kind: 'silence', id: client.id, timeMs: Math.floor(node.wallMs) - THRESHOLD_MS } as const
+      node.step({ type: 'deltas', deltas: [silence], from: peer.id, source: 'gossip' }, { type: 'tick' })
+      assert.equal(node.shown(client.id), 'inactive')
+      node.step({ type: 'flush', isLast: false })
+      node.offsetMs = 0
+      cluster.jump(1_000)
+      if (restarts) node.restart()
+      node.tick()
+      client.beat()
+      assert.equal(node.shown(client.id), 'active')
+    }
+  })
 })
 
 describe('a clock that was one hour ahead', () => {

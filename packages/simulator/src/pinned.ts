@@ -65,4 +65,5 @@ export const PINNED: readonly Pinned[] = [
   { seed: '8397773', found: 'the checker expected the entries of a disk that was erased before the sync (S4b)' },
   { seed: '5632131', found: 'a restarted node believed a report whose refutation it had missed (U3b)' },
   { seed: '5632281', found: 'the checker expected a tombstone that its node had removed as from the future (C7a)' },
+  { seed: '3544165', found: 'the checker missed a jump of the clock just before a false report of silence (L6, C5)' },
 ]

@@ -82,6 +82,8 @@ class DetectionTime implements Checker {
     if (type !== 'inactive' || reason !== 'silence' || homeNode !== node.id || entityId === undefined) return
     const silenceMs = this.#silenceMs(node, entityId)
     if (silenceMs === undefined) return
+    // A member's report is due by the system clock (L6, C5), which may have jumped since `second` last looked.
+    if (node.machine.wallMs() > this.#world.trueMs() + this.#world.settings.skewMs) return
     this.#world.tally.longest('detection_ms', silenceMs - this.#world.settings.thresholdMs)
     if (silenceMs >= this.#world.settings.thresholdMs - this.#earlyMaxMs(node, entityId)) return
     this.#world.fail(
