@@ -6,6 +6,11 @@ const LARGE_HEAP_BYTES = 256 * 2 ** 20
 const CHECK_MS = 1_000
 /** V8 would let a busy heap grow to four times its live data before it collects. */
 const GROWTH_PERCENT = 30
+/**
+ * A full collection begins when this much of that growth is used. By default, V8 would begin one at each large result of a call.
+ * From 80 on, the heap can reach its limit before the marking in the background is done, and the node then stops for 100 ms.
+ */
+const MARKING_PERCENT = 65
 /** V8 doubles the size, so it is usually 16. With 8, reads would take a twentieth longer. */
 const YOUNG_MEBIBYTES = 24
 /**
@@ -38,8 +43,7 @@ const freeBuffersEarly = (isEarly: boolean): void => {
  */
 export const paceGarbageCollection = (): (() => void) => {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
-  // With so little room, V8 would begin the next full collection at each large result of a call.
-  setFlagsFromString('--incremental-marking-soft-trigger=95')
+  setFlagsFromString(`--incremental-marking-soft-trigger=${MARKING_PERCENT}`)
   freeBuffersEarly(true)
   const liftLimit = limitYoungGeneration(YOUNG_MEBIBYTES)
   const timer = setInterval(() => {
