@@ -116,6 +116,7 @@ const measure = async (
       value: capacityAfter,
       unit: 'requests/s',
     },
+    { what: 'slowest search at the capacity', value: calm.searches.slowestMs, unit: 'ms' },
     { what: 'offered', value: (total(searches) + total(registrations) + flood.unsent) / seconds, unit: 'requests/s' },
     { what: 'served', value: (searches.served + registrations.served) / seconds, unit: 'requests/s' },
     {

@@ -23,6 +23,7 @@ export interface Answers {
   readonly shed: number
   readonly failed: number
   readonly p99Ms: number
+  readonly slowestMs: number
 }
 
 export interface OverloadOutput {
@@ -35,6 +36,8 @@ export interface OverloadOutput {
 /** One in so many requests is a registration. */
 const REGISTRATION_EVERY = 5
 const TICK_MS = 10
+/** More requests per second than a node serves. If the signed registrations ran out, cheaper searches would take their place. */
+const RATE_MAX = 20_000
 
 class Tally {
   readonly #tookMs: number[] = []
@@ -48,8 +51,8 @@ class Tally {
   }
 
   result(): Answers {
-    const [p99Ms = 0] = quantiles(this.#tookMs, [0.99])
-    return { served: this.#tookMs.length, shed: this.#shed, failed: this.#failed, p99Ms }
+    const [p99Ms = 0, slowestMs = 0] = quantiles(this.#tookMs, [0.99, 1])
+    return { served: this.#tookMs.length, shed: this.#shed, failed: this.#failed, p99Ms, slowestMs }
   }
 }
 
@@ -58,7 +61,9 @@ answer(async (input: OverloadInput): Promise<OverloadOutput> => {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
   const agent = new Agent({ keepAlive: true, maxSockets: connections })
   const registrations =
-    prefix === undefined ? [] : signRegistrations(prefix, Math.ceil(((rate ?? 4_000) * seconds) / REGISTRATION_EVERY))
+    prefix === undefined
+      ? []
+      : signRegistrations(prefix, Math.ceil(((rate ?? RATE_MAX) * seconds) / REGISTRATION_EVERY))
   const tallies = { searches: new Tally(), registrations: new Tally() }
   let [sent, underWay, unsent] = [0, 0, 0]
 
