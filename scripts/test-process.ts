@@ -31,6 +31,8 @@ const worker = fileURLToPath(new URL('./test-worker.mjs', import.meta.url))
 const MEMORY_MAX_BYTES = 1_000_000_000
 const EXIT_TIMEOUT_MS = 90_000
 const KILL_DELAY_MS = 5_000
+/** With a developer's own settings, such as ROLLCALL_REGISTRY_URL, the commands of a test would reach that person's cluster. */
+const NOT_INHERITED = /^NODE_TEST_CONTEXT$|^ROLLCALL_(?!TEST_|CALL_SEEDS$)/i
 
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
@@ -48,7 +50,7 @@ class TestProcess {
   isReusable = true
 
   constructor(program: string, { isBackground }: Lane) {
-    const { NODE_TEST_CONTEXT: _, ...env } = process.env
+    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name)))
     // A shared process lives long and computes much, so it needs the optimizing compiler.
     const flags = program === worker ? sources : [...optimizeLate, ...sources]
     const child = spawn(process.execPath, [...flags, `--test-reporter=${reporter}`, program], {
