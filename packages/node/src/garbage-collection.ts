@@ -7,8 +7,8 @@ const CHECK_MS = 1_000
 /** V8 would let a busy heap grow to four times its live data before it collects. */
 const GROWTH_PERCENT = 30
 /**
- * A full collection begins when this much of that growth is used. By default, V8 would begin one at each large result of a call.
- * From 80 on, the heap can reach its limit before the marking in the background is done, and the node then stops for 100 ms.
+ * A full collection begins when this share of `GROWTH_PERCENT` is used. By default, V8 would begin one at each large result of a call.
+ * From 80 % on, the heap can reach its limit before it is marked in the background, and the node stops until that is done.
  */
 const MARKING_PERCENT = 65
 /** V8 doubles the size, so it is usually 16. With 8, reads would take a twentieth longer. */
