@@ -32,7 +32,7 @@ const MEMORY_MAX_BYTES = 1_000_000_000
 const EXIT_TIMEOUT_MS = 90_000
 const KILL_DELAY_MS = 5_000
 /** With a developer's own settings, such as ROLLCALL_REGISTRY_URL, the commands of a test would reach that person's cluster. */
-const NOT_INHERITED = /^NODE_TEST_CONTEXT$|^ROLLCALL_(?!TEST_|CALL_SEEDS$)/i
+const NOT_INHERITED = /^NODE_TEST_CONTEXT$|^ZYND_|^ROLLCALL_(?!TEST_|CALL_SEEDS$)/i
 
 const running = new Set<ChildProcess>()
 process.on('exit', () => {

@@ -51,8 +51,8 @@ test('files share a process, but not their hooks or the state of their helpers',
   assert.deepEqual(lines, ['tests: 4 passed, 0 failed, 0 skipped'])
 })
 
-test("tests do not inherit a developer's own cluster and token", async (t) => {
-  const own = { ROLLCALL_REGISTRY_URL: 'http://own.invalid', ROLLCALL_TOKEN: 'own', ROLLCALL_TEST_OPTION: 'kept' }
+test("tests do not inherit a developer's own settings", async (t) => {
+  const own = { ROLLCALL_REGISTRY_URL: 'http://own.invalid', ZYND_HOME: 'own', ROLLCALL_TEST_OPTION: 'kept' }
   Object.assign(process.env, own)
   t.after(() => Object.keys(own).map((name) => delete process.env[name]))
   const check = `test('a', () => assert.deepEqual(Object.values(process.env).filter((text) => /^(http:..own.invalid|own|kept)$/.test(text)), ['kept']))`
