@@ -25,7 +25,8 @@ const fromNpm = async (spec, name) => {
 const official = (name) => fromNpm(`@modelcontextprotocol/server-${name}@2026.8.31`, `mcp-server-${name}`)
 const installed = await Promise.all([
   ...['everything', 'filesystem', 'memory'].map(official),
-  pypiProgram('mcp-server-git==2026.10.19', 'mcp-server-git'),
+  // GitPython 3.3 needs a newer Git than Debian has.
+  pypiProgram('mcp-server-git==2026.10.19 gitpython==3.2.1', 'mcp-server-git'),
   fromNpm('@playwright/mcp@0.0.86', 'playwright-mcp'),
   pypiProgram('mcp==1.30.0', 'python'),
 ])
@@ -225,8 +226,10 @@ for (const [language, run] of Object.entries({ TypeScript: withTypeScript, Pytho
         rmSync(graph, { force: true })
         // Playwright names its files after the time.
         const client = (await run(way, [...script, ['tools/list', {}]])).replace(/\d{4}-\d\d-\d\dT[\d-]+Z/g, 'TIME')
+        // Taken first, because a file that a failed test leaves would fail all later ones.
+        const server = takeHeard()
         assert.match(client, expected)
-        seen.push({ client: JSON.parse(client), server: takeHeard() })
+        seen.push({ client: JSON.parse(client), server })
       }
       assert.deepEqual(seen[1], seen[0])
       assert.deepEqual(seen[2], seen[0], 'through the bridge')
