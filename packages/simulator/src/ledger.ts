@@ -3,7 +3,7 @@
  * state of the nodes with it.
  */
 import { compareStandings, newestOperationMs } from '@rollcall/core'
-import type { Beat, EntityId, Entry, Operation } from '@rollcall/protocol'
+import type { Beat, BeatOutcome, EntityId, Entry, Operation } from '@rollcall/protocol'
 import { covers, entryOn, entryOnDisk } from './node/entries.ts'
 import type { SimNode } from './node/sim-node.ts'
 import type { Watcher } from './node/watch.ts'
@@ -52,6 +52,7 @@ export class Ledger implements Watcher {
   readonly #operations = new Map<EntityId, Acknowledged[]>()
   readonly #acceptances = new Map<EntityId, Map<SimNode, Acceptance>>()
   readonly #beats = new Map<SimNode, BeatCounts>()
+  readonly #uncertain = new Map<EntityId, Set<{ readonly atMs: number }>>()
   /** Requests of owners, oldest first. */
   readonly requests: SubmittedRequest[] = []
 
@@ -86,6 +87,26 @@ export class Ledger implements Watcher {
     const counts = this.#beats.get(node) ?? { received: 0, answered: 0, lost: 0 }
     this.#beats.set(node, counts)
     return counts
+  }
+
+  /** Notes that a node has received a beat. Returns a function to call with its outcome. */
+  received(id: EntityId): (outcome: BeatOutcome) => void {
+    const beats = this.#uncertain.get(id) ?? new Set()
+    const beat = { atMs: this.#world.nowMs() }
+    this.#uncertain.set(id, beats.add(beat))
+    return (outcome) => {
+      const waitedMs = Math.ceil(this.#world.nowMs() - beat.atMs)
+      if (outcome !== 'storage_error' || waitedMs < this.#world.settings.answerTimeoutMs) beats.delete(beat)
+    }
+  }
+
+  /**
+   * Returns when a node last received a beat that it accepted or may have accepted. A beat that waits for a failing disk is not
+   * acknowledged, but the node already gives it to members that request it (L7, decision 006).
+   */
+  heardMs(id: EntityId): number {
+    const uncertain = [...(this.#uncertain.get(id) ?? [])].map(({ atMs }) => atMs)
+    return Math.max(this.newest(id)?.atMs ?? Number.NEGATIVE_INFINITY, ...uncertain)
   }
 
   accepted(id: EntityId, node: SimNode, beat: Beat): void {

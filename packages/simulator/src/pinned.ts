@@ -66,4 +66,5 @@ export const PINNED: readonly Pinned[] = [
   { seed: '5632131', found: 'a restarted node believed a report whose refutation it had missed (U3b)' },
   { seed: '5632281', found: 'the checker expected a tombstone that its node had removed as from the future (C7a)' },
   { seed: '3544165', found: 'the checker missed a jump of the clock just before a false report of silence (L6, C5)' },
+  { seed: '9525063', found: 'the checker missed a beat that counted while it waited for a failing disk (L2, L7)' },
 ]

@@ -37,8 +37,7 @@ class NoFalseActive implements Checker {
 
   interval(): void {
     for (const { id, name } of this.#world.entities()) {
-      const newest = this.#world.ledger.newest(id)
-      const silenceMs = this.#world.nowMs() - (newest?.atMs ?? Number.NEGATIVE_INFINITY)
+      const silenceMs = this.#world.nowMs() - this.#world.ledger.heardMs(id)
       if (silenceMs <= this.#maxMs) continue
       for (const node of this.#world.nodes) this.#check(node, { id, name, silenceMs })
     }

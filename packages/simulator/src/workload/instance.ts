@@ -191,10 +191,13 @@ export const sendBeat = async (
 ): Promise<BeatOutcome | 'lost'> => {
   const { node, agent, beat, session, address } = to
   const counts = world.ledger.beatsOf(node)
+  let noteOutcome: ((outcome: BeatOutcome) => void) | undefined
   const answer = await node.call((registry) => {
     counts.received++
+    noteOutcome = world.ledger.received(agent.id)
     return registry.heartbeats.receive(agent.id, beat, { requestId: 'beat', address, session })
   })
+  if (answer !== LOST) noteOutcome?.(answer.outcome)
   const outcome = answer === LOST ? 'lost' : answer.outcome
   if (outcome === 'lost') counts.lost++
   else counts.answered++
