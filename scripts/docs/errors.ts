@@ -70,4 +70,5 @@ ${closeTable()}
 
 Each heartbeat has exactly one of these outcomes, counted by \`rollcall_heartbeats_total{outcome}\`:
 ${BEAT_OUTCOMES.map((outcome) => `\`${outcome}\``).join(', ')}.
+Unlike other requests, a heartbeat that has waited 10 s for the disk can still take effect after the answer \`storage_unavailable\`.
 `

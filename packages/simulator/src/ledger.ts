@@ -89,20 +89,23 @@ export class Ledger implements Watcher {
     return counts
   }
 
-  /** Notes that a node has received a beat. Returns a function to call with its outcome. */
-  received(id: EntityId): (outcome: BeatOutcome) => void {
-    const beats = this.#uncertain.get(id) ?? new Set()
-    const beat = { atMs: this.#world.nowMs() }
-    this.#uncertain.set(id, beats.add(beat))
+  /** Notes a beat that a node has received and that meets L2. Returns a function to call with its outcome, unless the node crashes. */
+  received(id: EntityId, node: SimNode, { timeMs }: Beat): ((outcome: BeatOutcome) => void) | undefined {
+    const { skewMs, answerTimeoutMs } = this.#world.settings
+    const isStale = timeMs <= (this.acceptance(id, node)?.beat.timeMs ?? 0)
+    if (isStale || Math.abs(timeMs - node.machine.wallMs()) > skewMs) return undefined
+    const receipts = this.#uncertain.get(id) ?? new Set()
+    const receipt = { atMs: this.#world.nowMs() }
+    this.#uncertain.set(id, receipts.add(receipt))
     return (outcome) => {
-      const waitedMs = Math.ceil(this.#world.nowMs() - beat.atMs)
-      if (outcome !== 'storage_error' || waitedMs < this.#world.settings.answerTimeoutMs) beats.delete(beat)
+      const waitedMs = Math.ceil(this.#world.nowMs() - receipt.atMs)
+      if (outcome !== 'storage_error' || waitedMs < answerTimeoutMs) receipts.delete(receipt)
     }
   }
 
   /**
    * Returns when a node last received a beat that it accepted or may have accepted. A beat that waits for a failing disk is not
-   * acknowledged, but the node already gives it to members that request it (L7, decision 006).
+   * acknowledged, but the node already gives it to members that request it (L7, L9).
    */
   heardMs(id: EntityId): number {
     const uncertain = [...(this.#uncertain.get(id) ?? [])].map(({ atMs }) => atMs)

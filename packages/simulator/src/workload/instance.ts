@@ -194,7 +194,7 @@ export const sendBeat = async (
   let noteOutcome: ((outcome: BeatOutcome) => void) | undefined
   const answer = await node.call((registry) => {
     counts.received++
-    noteOutcome = world.ledger.received(agent.id)
+    noteOutcome = world.ledger.received(agent.id, node, beat)
     return registry.heartbeats.receive(agent.id, beat, { requestId: 'beat', address, session })
   })
   if (answer !== LOST) noteOutcome?.(answer.outcome)
