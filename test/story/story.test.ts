@@ -407,10 +407,11 @@ test('the story', async (t) => {
     assert.equal(holder.ran.length, 3)
     holder.close()
     // These waits are shorter than the time for which a watcher tries to reach its agent, so it may take the failed check.
+    // The first wait can also begin before the watcher has noticed that the stream has ended.
     await until(60_000, 'the loss', async () => {
       const { text } = (await at(1, { task: second })).content[0]
       answers.unshift(text)
-      return !text.includes('the agent has not answered during this wait')
+      return !text.startsWith('The task is still running.')
     })
     assert.match(answers[0], /^task_lost: .*not started again/)
     assert.deepEqual(spare.ran, [])
