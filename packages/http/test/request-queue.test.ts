@@ -57,7 +57,7 @@ describe('the request queue', () => {
     queue.enter('one', () => {})
     clock.advance(10_000)
     assert.deepEqual(shares(), [0, 0], 'no request is waiting')
-    queue.enter('one', () => {})
+    for (let count = 0; count < 100; count++) queue.enter('one', () => {})
     clock.advance(500)
     assert.deepEqual(shares(), [0, 0])
     clock.advance(250)
@@ -112,6 +112,15 @@ describe('the request queue', () => {
     assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], ['flood']])
   })
 
+  test('rejects nobody after a pause of the machine, if one turn can start all that wait', () => {
+    const { clock, queue, send } = flooded(33)
+    const rejected = () => ['flood', 'other'].filter((caller) => queue.rejects(caller, 'reads'))
+    clock.advance(5_000)
+    assert.deepEqual(rejected(), [])
+    send('third')
+    assert.deepEqual(rejected(), ['flood', 'other'])
+  })
+
   test('rejects a new caller when many callers with one request each wait for long', () => {
     const { clock, queue, send } = flooded(0)
     for (let caller = 0; caller < 100; caller++) send(String(caller))
@@ -133,16 +142,16 @@ describe('the request queue', () => {
 })
 
 test('an overloaded node answers 503 with Retry-After, but serves probes, pages and holders of a token', async (t) => {
-  // Two seconds pass between any two events.
-  let nowMs = 0
-  const clock = { ...systemClock, monotonicMs: () => (nowMs += 2_000) }
+  let [nowMs, searches] = [0, 0]
+  const clock = { ...systemClock, monotonicMs: () => nowMs }
   const { gateway, registry } = await startGateway(t, {}, { clock })
   const search = { method: 'GET', url: '/v1/search?q=x' } as const
   const authorization = 'Bearer read-only'
-  // While the first search runs, the second one waits, and further requests arrive.
+  // The tenth search takes two seconds. The others still wait when further requests arrive.
   const later = new Promise<Awaited<ReturnType<typeof gateway.inject>>[]>((resolve) => {
     registry.onSearch = () => {
-      registry.onSearch = () => undefined
+      if (++searches !== 10) return undefined
+      nowMs += 2_000
       const requests = [
         gateway.inject(search),
         gateway.inject({ method: 'POST', url: '/v1/entities', payload: registration(1) }),
@@ -154,14 +163,15 @@ test('an overloaded node answers 503 with Retry-After, but serves probes, pages 
       return undefined
     }
   })
-  const first = await Promise.all([gateway.inject(search), gateway.inject(search)])
-  const responses = [...first, ...(await later)]
+  const first = await Promise.all(Array.from({ length: 200 }, () => gateway.inject(search)))
+  assert.deepEqual(new Set(first.map(({ statusCode }) => statusCode)), new Set([200]))
+  const responses = await later
   assert.deepEqual(
     responses.map(({ statusCode }) => statusCode),
-    [200, 200, 503, 503, 200, 200, 200],
+    [503, 503, 200, 200, 200],
   )
-  assert.equal(responses[2]?.headers['retry-after'], '5')
-  assert.equal(responses[2]?.json().error, 'overloaded')
+  assert.equal(responses[0]?.headers['retry-after'], '5')
+  assert.equal(responses[0]?.json().error, 'overloaded')
 })
 
 test('requests whose bodies arrive together still run in turn', async (t) => {

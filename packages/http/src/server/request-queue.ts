@@ -93,6 +93,8 @@ export class RequestQueue {
 
   /** Returns true if a new request of this caller must be rejected. Writes are rejected only when no read is left. */
   rejects(caller: string, kind: RequestKind): boolean {
+    // So few requests are late because the machine has stood still, and the next turns will catch up.
+    if (this.#waitingCount <= GROUP.max) return false
     const own = this.#lines.get(caller)?.waiting
     // A caller without a line waits as long as the next line has.
     const first = own?.[0] ?? this.#order[0]
