@@ -112,7 +112,7 @@ describe('the request queue', () => {
     assert.deepEqual([rejected('reads'), rejected('writes')], [['flood'], ['flood']])
   })
 
-  test('rejects nobody after a pause of the machine, if one turn can start all that wait', () => {
+  test('rejects nobody after a pause of the machine while at most 32 requests wait', () => {
     const { clock, queue, send } = flooded(33)
     const rejected = () => ['flood', 'other'].filter((caller) => queue.rejects(caller, 'reads'))
     clock.advance(5_000)

@@ -30,6 +30,8 @@ const ACCEPTING_MS = 25
 const SERVING_MS = 12
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
 const LONG_MS = 500
+/** Waits do not count while at most this many requests wait. They are late after a pause or slow work, so rejecting would save little. */
+const FEW = 32
 /** A sudden flood fills a line before its first request is late. */
 const CROWDED = 500
 const WAITING_MAX = 10_000
@@ -93,8 +95,7 @@ export class RequestQueue {
 
   /** Returns true if a new request of this caller must be rejected. Writes are rejected only when no read is left. */
   rejects(caller: string, kind: RequestKind): boolean {
-    // So few requests are late because the machine has stood still, and the next turns will catch up.
-    if (this.#waitingCount <= GROUP.max) return false
+    if (this.#waitingCount <= FEW) return false
     const own = this.#lines.get(caller)?.waiting
     // A caller without a line waits as long as the next line has.
     const first = own?.[0] ?? this.#order[0]
