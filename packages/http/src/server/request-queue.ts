@@ -30,7 +30,7 @@ const ACCEPTING_MS = 25
 const SERVING_MS = 12
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
 const LONG_MS = 500
-/** Waits do not count while at most this many requests wait. They are late after a pause or slow work, so rejecting would save little. */
+/** No request is rejected while at most this many wait. So few are late after a pause or slow work, and rejecting would save little. */
 const FEW = 32
 /** A sudden flood fills a line before its first request is late. */
 const CROWDED = 500
