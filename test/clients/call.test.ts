@@ -6,7 +6,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pipeline, Readable } from 'node:stream'
+import { Readable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { createMcpHandler, fromJsonSchema, McpServer } from '@modelcontextprotocol/server'
@@ -28,6 +28,7 @@ import { detectedFields } from '../../packages/watcher/src/probes/fields.ts'
 import { UrlProbe } from '../../packages/watcher/src/probes/url-probe.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
+import { streamTo } from '../e2e/support/stream-to.ts'
 import { until } from '../e2e/support/wait.ts'
 import { olderServers, type Route, serve } from './support/mcp-servers.ts'
 import { npmPackage } from './support/npm-package.ts'
@@ -62,7 +63,7 @@ const mcp: Route = async (request, response) => {
   const init = { method, headers: request.headers as Record<string, string>, body, signal: leaving.signal }
   const answer = await tides.fetch(new Request('http://127.0.0.1/mcp', init))
   response.writeHead(answer.status, Object.fromEntries(answer.headers))
-  pipeline(Readable.from((answer.body ?? []) as AsyncIterable<Uint8Array>), response, () => undefined)
+  streamTo(response, Readable.from((answer.body ?? []) as AsyncIterable<Uint8Array>))
 }
 const sha256 = (bytes: Buffer | string): string => createHash('sha256').update(bytes).digest('hex')
 const routes: Record<string, Route> = {

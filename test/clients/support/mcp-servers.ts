@@ -3,9 +3,10 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { pipeline, Readable } from 'node:stream'
+import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { createMcpHandler, McpServer } from '@modelcontextprotocol/server'
+import { streamTo } from '../../e2e/support/stream-to.ts'
 
 export type Route = (request: IncomingMessage, response: ServerResponse) => unknown
 
@@ -36,7 +37,7 @@ export const newServer = (name: string) => {
     const headers = request.headers as Record<string, string>
     const answer = await handler.fetch(new Request(`http://127.0.0.1${request.url}`, { method, headers, body }))
     response.writeHead(answer.status, Object.fromEntries(answer.headers))
-    pipeline(Readable.from((answer.body ?? []) as AsyncIterable<Uint8Array>), response, () => undefined)
+    streamTo(response, Readable.from((answer.body ?? []) as AsyncIterable<Uint8Array>))
   }
   const edit = (words: string): void => {
     description = words
@@ -106,5 +107,5 @@ export const listingWith =
 /** Sends 100 MB, as fast as the client reads. */
 export const flood = (response: ServerResponse, type: string): undefined => {
   const chunks = Array<string>(2_000).fill(`: ${'x'.repeat(50_000)}\n`)
-  pipeline(Readable.from(chunks), response.writeHead(200, { 'content-type': type }), () => undefined)
+  streamTo(response.writeHead(200, { 'content-type': type }), Readable.from(chunks))
 }

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer, request as httpRequest } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
+import { streamTo } from './stream-to.ts'
 
 /**
  * Starts a forward proxy that reaches only the given ports on loopback, by `HOST:PORT`, and answers 502 for all else.
@@ -19,7 +20,7 @@ export const startMappingProxy = async (ports: Readonly<Record<string, number>>,
     const options = { host: '127.0.0.1', port: mapped, path: pathname + search, method, headers, agent: false }
     const onward = httpRequest(options, (answer) => {
       response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders()
-      pipeline(answer, response, () => undefined)
+      streamTo(response, answer)
     })
     request.pipe(onward.on('error', () => response.destroy()))
   })
