@@ -27,36 +27,27 @@ test('a handshake with a missing key, version or wrong method is rejected in the
   assert.match(noKey, /^HTTP\/1.1 400 .*"error":"malformed"/s)
   const noVersion = await rawExchange(port, upgrade(KEY))
   assert.match(noVersion, /^HTTP\/1.1 426 .*Sec-WebSocket-Version: 13.*"error":"protocol_incompatible"/s)
-  const post = await rawExchange(port, upgrade(`${KEY}Sec-WebSocket-Version: 13\r\n`, 'POST /v1/heartbeat'))
-  assert.match(post, /^HTTP\/1.1 405 .*Allow: GET/s)
+  const post = await rawExchange(port, upgrade(`${KEY}Sec-WebSocket-Version: 13\r\n`, 'POST /v1/heartbeat'), /}$/)
+  assert.match(post, /^HTTP\/1.1 405 .*Allow: GET/is)
 })
 
-test('an Upgrade header for another protocol is ignored with body and keep-alive intact (RFC 9110 §7.8)', async (t) => {
+test('a request that offers an upgrade and is no handshake is answered as usual (RFC 9110 §7.8)', async (t) => {
   const { registry, port } = await startGateway(t)
-  const headers = 'Host: a\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n'
   const body = '{"query":"stocks"}'
-  const post = `POST /v1/search HTTP/1.1\r\n${headers}Content-Length: ${body.length}\r\n\r\n${body}`
-  const second = 'GET /health HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'
-  const answer = await rawExchange(port, post + second)
-  assert.match(answer, /^HTTP\/1.1 200 .*"total_found":0.*HTTP\/1.1 200 .*{"status":"ok"}$/s)
-  assert.equal(registry.searches[0]?.text, 'stocks')
-})
-
-test('the body of a request with thousands of headers and an ignored Upgrade header is not read as a request', async (t) => {
-  const { registry, port } = await startGateway(t)
-  const body = 'GET /v1/search?q=smuggled HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'
-  const headers = `Host: a\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n${'a:\r\n'.repeat(2_500)}`
-  const post = `POST /v1/search HTTP/1.1\r\n${headers}Content-Length: ${body.length}\r\n\r\n${body}`
-  await rawExchange(port, `${post}GET /health HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`)
-  assert.deepEqual(registry.searches, [])
-})
-
-test('hundreds of pipelined requests with an ignored Upgrade header are processed in order', async (t) => {
-  const { port } = await startGateway(t)
-  const request = (headers: string) => `GET /health HTTP/1.1\r\nHost: a\r\n${headers}\r\n`
-  const pipelined = request('Connection: Upgrade\r\nUpgrade: h2c\r\n').repeat(600)
-  const answer = await rawExchange(port, pipelined + request('Connection: close\r\n'))
-  assert.equal(answer.split('HTTP/1.1 200 ').length - 1, 601)
+  const bodies = [
+    `Content-Length: ${body.length}\r\n\r\n${body}`,
+    `Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`,
+  ]
+  for (const protocol of ['h2c', 'TLS/1.2', 'websocket']) {
+    const headers = `Host: a\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: ${protocol}\r\nHTTP2-Settings: AAMAAABk\r\n`
+    for (const line of ['POST /v1/search', 'GET /v1/search?q=stocks']) {
+      for (const rest of bodies) {
+        const answer = await rawExchange(port, `${line} HTTP/1.1\r\n${headers}${rest}`, /}$/)
+        assert.match(answer, /^HTTP\/1.1 200 .*"total_found":0/s, line + headers + rest)
+        assert.equal(registry.searches.pop()?.text, 'stocks')
+      }
+    }
+  }
 })
 
 test('a client that disconnects during the registry lookup leaves no socket open', async (t) => {

@@ -65,7 +65,7 @@ export { errorBody, rateLimited, reasonText, retryAfterSeconds, sendFailure } fr
 export { HttpServer, type HttpServerInit, type LongConnections } from './server/http-server.ts'
 export { followRenewals, type TlsCredentials, type TlsSource } from './server/https-server.ts'
 export { writeFailure } from './server/raw-response.ts'
-export { ResponseOrder } from './server/response-order.ts'
 export { listenForErrors } from './server/socket-errors.ts'
 export type { Transport } from './server/transport.ts'
 export { UnreadBytes } from './server/unread-bytes.ts'
+export { isWebSocketHandshake } from './server/upgrades.ts'

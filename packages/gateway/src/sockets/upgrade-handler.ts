@@ -33,7 +33,6 @@ import { ActivitySocket } from './activity-socket.ts'
 import { DocumentedSocket } from './documented-socket.ts'
 import { GatewaySocket } from './gateway-socket.ts'
 import { NativeSocket } from './native-socket.ts'
-import { reinject } from './reinject.ts'
 import type { Caller, SocketContext } from './server-socket.ts'
 import { parseUpgradeRoute, type UpgradeRoute } from './upgrade-route.ts'
 import { ZyndSocket } from './zynd-socket.ts'
@@ -41,10 +40,7 @@ import { ZyndSocket } from './zynd-socket.ts'
 /** Time limit for the client's close frame, milliseconds. */
 const CLOSE_TIMEOUT_MS = 5_000
 
-interface UpgradeContext
-  extends GatewayContext,
-    Pick<Transport, 'order' | 'unread'>,
-    Pick<SocketContext, 'table' | 'sweeper'> {
+interface UpgradeContext extends GatewayContext, Pick<Transport, 'unread'>, Pick<SocketContext, 'table' | 'sweeper'> {
   readonly routes: readonly RouteRules[]
   readonly feeds: EventFeeds
 }
@@ -70,7 +66,6 @@ interface UpgradeRequest {
 
 export class UpgradeHandler {
   readonly #context: UpgradeContext
-  readonly #server: Server
   readonly #modulePaths: readonly string[]
   readonly #websockets: SocketServer<typeof GatewaySocket>
   /** Connections that are owned neither by the HTTP server nor by a WebSocket yet. */
@@ -78,7 +73,6 @@ export class UpgradeHandler {
 
   constructor(context: UpgradeContext, server: Server) {
     this.#context = context
-    this.#server = server
     this.#modulePaths = context.routes.filter(({ upgrade }) => upgrade !== undefined).map(pathOfRoute)
     const options = {
       noServer: true,
@@ -100,11 +94,6 @@ export class UpgradeHandler {
   #onUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     listenForErrors(socket)
     this.#pending.add(socket)
-    if (request.headers.upgrade?.toLowerCase() !== 'websocket') {
-      const given = reinject(this.#server, this.#context.order, { request, socket, head })
-      void given.finally(() => this.#pending.delete(socket))
-      return
-    }
     const { clock, random, settings } = this.#context
     const caller = { address: addressOf(request, settings.http.trustProxy), requestId: requestIdOf(request, random) }
     this.#context.unread.add(socket, caller.address)
@@ -198,15 +187,12 @@ export class UpgradeHandler {
     else writeFailure(socket, failure, { requestId: caller.requestId, nowMs: this.#context.clock.wallMs() })
   }
 
-  /** Rejects handshakes that the library does not support: missing key, other version or other method. */
+  /** Rejects handshakes that the library does not support: a missing key or another version. */
   #rejectHandshake(error: Error, socket: Duplex, request: IncomingMessage): void {
     const answer = { requestId: String(request.headers['x-request-id']), nowMs: this.#context.clock.wallMs() }
     if (error.message.includes('Sec-WebSocket-Version')) {
       const headers = { 'Sec-WebSocket-Version': '13', Upgrade: 'websocket' }
       writeFailure(socket, fail('protocol_incompatible', error.message), { ...answer, headers })
-    } else if (request.method !== 'GET') {
-      const failure = fail('method_not_allowed', `method ${request.method} not allowed; allowed: GET`)
-      writeFailure(socket, failure, { ...answer, headers: { Allow: 'GET' } })
     } else writeFailure(socket, fail('malformed', error.message), answer)
   }
 

@@ -17,6 +17,7 @@ import { httpsFactory } from './https-server.ts'
 import { handleUnknownRoutes } from './not-found.ts'
 import { callerKeyOf, receive } from './receive.ts'
 import type { Transport } from './transport.ts'
+import { isWebSocketHandshake } from './upgrades.ts'
 
 const MIN_CHECK_MS = 25
 
@@ -33,6 +34,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     requestTimeout: settings.limits.requestTimeoutMs,
     headersTimeout: settings.limits.requestTimeoutMs,
     connectionsCheckingInterval: Math.max(MIN_CHECK_MS, settings.limits.requestTimeoutMs / 4),
+    shouldUpgradeCallback: isWebSocketHandshake,
   }
   const credentials = context.tls?.credentials
   const app = Fastify({
@@ -52,9 +54,6 @@ export const makeApp = (context: Transport): FastifyInstance => {
       sendFailure(reply, fail('malformed', cutText(error.message, 300)))
     },
   })
-  // By default, Node drops headers after the first 2,000. Without its Content-Length, the body of a reinjected request
-  // would be read as another request. `maxHeaderSize` still limits their total size.
-  app.server.maxHeadersCount = 0
   app.server.on('connection', () => context.queue.noteConnection())
   app.decorateRequest('callerAddress', '')
   app.decorateRequest('arrivedMs', 0)

@@ -17,19 +17,11 @@ export class ResponseOrder {
 
   /** Resolves once all previous responses are complete or the connection is closed. Returns undefined if they are. */
   enter(socket: Duplex, response: ServerResponse): Promise<void> | undefined {
-    const earlier = this.complete(socket)
+    const latest = this.#latest.get(socket)
+    const earlier = latest === undefined || latest.response.closed ? undefined : completion(latest, socket)
     this.#latest.set(socket, { response, earlier })
     // Yields to other connections.
     return earlier?.then(() => new Promise((resolve) => setImmediate(resolve)))
-  }
-
-  /**
-   * Resolves once all responses so far are complete or the connection is closed. Returns undefined if there are none
-   * pending.
-   */
-  complete(socket: Duplex): Promise<void> | undefined {
-    const latest = this.#latest.get(socket)
-    return latest === undefined || latest.response.closed ? undefined : completion(latest, socket)
   }
 }
 

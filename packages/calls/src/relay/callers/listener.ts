@@ -1,8 +1,8 @@
 /** The HTTP server of the relay. */
-import { createServer, IncomingMessage, type RequestListener, type Server, ServerResponse } from 'node:http'
+import { createServer, type RequestListener, type Server, ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
-import { AddressCounts, requestIdOf, writeFailure } from '@rollcall/http'
+import { AddressCounts, isWebSocketHandshake, requestIdOf, writeFailure } from '@rollcall/http'
 import { fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
@@ -14,23 +14,10 @@ const KEEP_ALIVE_MS = 72_000
 /** Connections per open call. The others are idle, or still send their headers. */
 const CONNECTIONS_PER_CALL = 4
 
-/** Some clients offer an upgrade to HTTP/2 with every request. Node.js would treat those like WebSockets, without a body. */
-class CallerMessage extends IncomingMessage {
-  declare offersUpgrade: boolean
-
-  get upgrade(): boolean {
-    return this.offersUpgrade && this.method === 'GET' && this.headers.upgrade?.toLowerCase() === 'websocket'
-  }
-
-  set upgrade(value: boolean) {
-    this.offersUpgrade = value
-  }
-}
-
 export const createListener = (init: RelayInit, onExchange: (exchange: Exchange) => void): Server => {
   const { random, clock, config, tls } = init
   const options = {
-    IncomingMessage: CallerMessage,
+    shouldUpgradeCallback: isWebSocketHandshake,
     // Uploads may take long. The idle time of calls bounds them.
     requestTimeout: 0,
     headersTimeout: HEADERS_MS,

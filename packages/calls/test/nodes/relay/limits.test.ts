@@ -116,7 +116,7 @@ test('conflicting and unknown lengths are refused before the agent sees anything
   assert.equal(server.seen.length, before)
 })
 
-test('the body of any method stays a body, also with an offer of HTTP/2', async () => {
+test('the body of any method stays a body, also with the offer of an upgrade', async () => {
   const inner = 'GET /smuggled HTTP/1.1\r\nHost: a\r\n\r\n'
   const chunked = `${inner.length.toString(16)}\r\n${inner}\r\n0\r\n\r\n`
   const length = `Content-Length: ${inner.length}`
@@ -124,6 +124,7 @@ test('the body of any method stays a body, also with an offer of HTTP/2', async 
     head(`GET /${agent.id}/upload`, 'Transfer-Encoding: chunked') + chunked,
     head(`DELETE /${agent.id}/upload`, length, 'Connection: content-length') + inner,
     head(`POST /${agent.id}/upload`, length, 'Connection: upgrade', 'Upgrade: h2c') + inner,
+    head(`GET /${agent.id}/upload`, length, 'Connection: upgrade', 'Upgrade: websocket') + inner,
   ])
     assert.match(await exchangeRaw(relay, request), new RegExp(`\r\n${inner.length} [0-9a-f]{40}`), request)
   assert.ok(!server.seen.includes('/smuggled'))
