@@ -4,6 +4,10 @@ updates:
     directory: /
     schedule:
       interval: weekly
+    ignore:
+      # See docs/decisions/036-yaml-library.md.
+      - dependency-name: js-yaml
+        update-types: ["version-update:semver-major"]
     groups:
       development:
         dependency-type: development

@@ -6,7 +6,7 @@
 #
 # Works with the classic builder and with BuildKit. Behind a mirror or a proxy:
 #   --build-arg NPM_CONFIG_REGISTRY=https://mirror.example/npm/ --build-arg HTTPS_PROXY=http://proxy.example:3128
-ARG NODE_IMAGE=node:24-bookworm-slim
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 # Contains only the files that determine the dependencies, so that a change of code does not install them again.
 FROM ${NODE_IMAGE} AS manifests
@@ -22,7 +22,7 @@ COPY --from=manifests /app ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
 # The command is the bundle of the npm package, which starts sooner. The demo's services need the workspaces.
-RUN npx tsc -b packages/cli && node --import tsx scripts/pack/in-place.ts \
+RUN npx tsc -b packages/cli && node scripts/pack/in-place.ts \
   && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
   && rm -rf deploy scripts packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \
   && find node_modules/sodium-native/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +

@@ -60,5 +60,5 @@ const code = await run(process.execPath, [COMPILER, '-b', ...projects.filter(exi
 clearTimeout(progress)
 if (code !== 0) fail('the build failed; see the compiler output above', code)
 
-const sources = ['--import', 'tsx', '--conditions=@rollcall/source']
-process.exitCode = await run(process.execPath, [...sources, ...process.argv.slice(2)], { stdio: 'inherit' })
+const script = ['--conditions=@rollcall/source', ...process.argv.slice(2)]
+process.exitCode = await run(process.execPath, script, { stdio: 'inherit' })

@@ -5,7 +5,7 @@
  * by including the id in its title: `test('L2: an older beat is stale', …)`. This script fails if no test cites a rule, unless
  * the rule is marked *not yet built*, or if a test cites an unknown id.
  *
- *   node --import tsx --conditions=@rollcall/source scripts/rules.ts
+ *   node --conditions=@rollcall/source scripts/rules.ts
  */
 
 import { pathToFileURL } from 'node:url'

@@ -5,9 +5,6 @@ const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
 const PURE_TESTS = /^packages\/((core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
 
-/** Tests that run clusters on a manual clock, and so create millions of promises. */
-const SIMULATED_TESTS = /^packages\/((alerts|core|discovery|runtime|search|simulator)\/|calls\/test\/histories)/
-
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
 
@@ -44,26 +41,8 @@ const LONG_RUN = [
   'test/releases/watchers.test.ts',
 ]
 
-/**
- * Files that `.ci/run` runs on Node 20, the oldest version that we support. They follow README, and cover what depends most on the
- * version of Node: native modules, WebAssembly, streams, TLS, HTTP/2, child processes, and the runner of the tests.
- */
-export const ON_OLDEST_NODE: readonly string[] = [
-  'packages/calls/test/nodes/address.test.ts',
-  'packages/calls/test/nodes/agents.test.ts',
-  'packages/calls/test/nodes/logins.test.ts',
-  'packages/client/test/outage.test.ts',
-  'packages/mesh-libp2p/test/restart.test.ts',
-  'packages/search/test/saved.test.ts',
-  'packages/store-level/test/crash.test.ts',
-  'packages/watcher/test/local-servers.test.ts',
-  'test/bootstrap.test.ts',
-  'test/e2e/git-install.test.ts',
-  'test/e2e/readme.test.ts',
-  'test/e2e/tls.test.ts',
-  'test/releases/data.test.ts',
-  'test/releases/replay.test.ts',
-]
+/** Files that follow README in a folder of their own. They mostly build, so `.ci/run` runs them while the container test waits. */
+const INSTALL = ['test/bootstrap.test.ts', 'test/e2e/git-install.test.ts', 'test/e2e/readme.test.ts']
 
 /** Files of `PROCESS_TESTS` that `npm test` runs. */
 const QUICK = [
@@ -178,19 +157,17 @@ export const isQuick = (path: string): boolean =>
 export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
 
 /**
- * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside `main`, and `oldest`
+ * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside `main`, and `install`
  * beside the container test. `faults` belongs to `.ci/run --faults`.
  */
-export function partOf(path: string): 'quick' | 'main' | 'oldest' | 'seeds' | 'faults' {
+export function partOf(path: string): 'quick' | 'main' | 'install' | 'seeds' | 'faults' {
   if (isQuick(path)) return 'quick'
   if (LONG_RUN.includes(path)) return 'faults'
-  if (ON_OLDEST_NODE.includes(path)) return 'oldest'
+  if (INSTALL.includes(path)) return 'install'
   return isPure(path) ? 'seeds' : 'main'
 }
 
 export const isDelicate = (path: string): boolean => DELICATE_TESTS.test(path)
-
-export const isUntracked = (path: string): boolean => SIMULATED_TESTS.test(path)
 
 export const isPure = (path: string): boolean => PURE_TESTS.test(path)
 

@@ -14,17 +14,13 @@ export type Lane = {
   next: () => string | undefined | Promise<string | undefined>
   /** Returns true for a file that needs a process of its own. */
   isAlone: (path: string) => boolean
-  /** Returns true for a file in which `node:test` need not follow promises; see test-worker.mjs. */
-  isUntracked?: (path: string) => boolean
   fileTimeoutMs: number
   /** Lets the lane use only the CPU time that the others leave. */
   isBackground?: boolean
 }
 
-const loader = new URL('./source-loader.mjs', import.meta.url).href
-export const sources = ['--import', loader, '--conditions=@rollcall/source']
+export const sources = ['--conditions=@rollcall/source']
 
-const optimizeLate = ['--import', new URL('./optimize-late.mjs', import.meta.url).href]
 const reporter = new URL('./test-reporter.mjs', import.meta.url)
 const worker = fileURLToPath(new URL('./test-worker.mjs', import.meta.url))
 /** Imported files are never freed, so a process that has grown beyond this size is replaced. */
@@ -51,12 +47,9 @@ class TestProcess {
 
   constructor(program: string, { isBackground }: Lane) {
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name)))
-    // A shared process lives long and computes much, so it needs the optimizing compiler.
-    const flags = program === worker ? sources : [...optimizeLate, ...sources]
-    const child = spawn(process.execPath, [...flags, `--test-reporter=${reporter}`, program], {
+    const child = spawn(process.execPath, [...sources, `--test-reporter=${reporter}`, program], {
       cwd: repoRoot,
-      // Tests pass the loader on to the processes that they start from sources.
-      env: { ...env, ROLLCALL_TEST_LOADER: loader },
+      env,
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     })
     if (isBackground && child.pid !== undefined) setPriority(child.pid, 10)
@@ -66,8 +59,8 @@ class TestProcess {
   }
 
   /** Names the next file to test-worker.mjs, or none. If the process has ended, `results` reports that. */
-  send(path?: string, isUntracked = false): void {
-    this.#child.send({ path, isUntracked }, (error) => {
+  send(path?: string): void {
+    this.#child.send({ path }, (error) => {
       if (error) this.isReusable = false
     })
   }
@@ -139,7 +132,7 @@ export async function runLane(lane: Lane, onResult: (result: FileResult) => void
     }
     shared ??= new TestProcess(worker, lane)
     lastPath = path
-    shared.send(path, lane.isUntracked?.(path))
+    shared.send(path)
     onResult(await shared.results(path, 'suite', lane.fileTimeoutMs))
     if (!shared.isReusable) endShared()
   }

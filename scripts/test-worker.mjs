@@ -3,40 +3,34 @@
  * hooks apply to its own tests only.
  */
 
-import asyncHooks from 'node:async_hooks'
+import { registerHooks } from 'node:module'
+import { describe } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { registerHooksOf } from './module-hooks.mjs'
 
-await registerHooksOf('./test-hooks.mjs')
+const ROOT = new URL('..', import.meta.url).href
 
 /**
- * `node:test` follows every promise, to know which test throws an uncaught error. That takes a third of the time of a
- * simulated cluster, and has no option. Without it, such an error fails the process in place of the test.
+ * Gives each test file its own instances of the helpers in `test` folders, so that their counters and fixtures do not depend on
+ * the files that ran before. All other modules are loaded once.
  */
-let tracking
-const { createHook } = asyncHooks
-asyncHooks.createHook = (callbacks) => {
-  const hook = createHook(callbacks)
-  tracking ??= hook
-  return hook
-}
-const { describe } = await import('node:test')
-asyncHooks.createHook = createHook
+registerHooks({
+  resolve(specifier, context, nextResolve) {
+    const resolved = nextResolve(specifier, context)
+    const instance = /\?file=\d+$/.exec(context.parentURL ?? '')?.[0]
+    if (instance === undefined || !specifier.startsWith('.') || resolved.url.includes('?')) return resolved
+    return /(?:^|\/)test\//.test(resolved.url.replace(ROOT, ''))
+      ? { ...resolved, url: resolved.url + instance }
+      : resolved
+  },
+})
 
 let files = 0
 const exit = () => process.exit(1)
 
-async function load(path, isUntracked) {
-  await import(`${pathToFileURL(path)}?file=${++files}`)
-  // Until here, the tracking assigns the tests of the file to its suite.
-  if (isUntracked) tracking?.disable()
-}
-
-function runFile({ path, isUntracked }) {
-  tracking?.enable()
+function runFile({ path }) {
   // Without listeners the process ends by itself, unless a test left something open.
   if (path === undefined) process.off('message', runFile).off('disconnect', exit)
-  else describe(path, () => load(path, isUntracked))
+  else describe(path, () => import(`${pathToFileURL(path)}?file=${++files}`))
 }
 
 process.on('message', runFile).on('disconnect', exit)

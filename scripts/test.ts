@@ -15,11 +15,12 @@
  */
 
 import { spawn } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { idleProcessors } from './idle.ts'
+import { stageProgram } from './pack/program.ts'
 import { readRepo, repoRoot } from './repo.ts'
 import { leaveCertificatesToNpm } from './test-certificates.ts'
 import {
@@ -31,11 +32,9 @@ import {
   isPure,
   isQuick,
   isTestFile,
-  isUntracked,
   partOf,
 } from './test-files.ts'
 import { type Lane, runLane, sources } from './test-process.ts'
-import { stageTestProgram } from './test-program.ts'
 import { conclude, describeFile, describeSlowest, type FileResult } from './test-totals.ts'
 
 const FILE_TIMEOUT_MS = 600_000
@@ -77,7 +76,11 @@ function folderOfRun(purpose: string): string {
 
 /** Gives the tests on real processes the command as users install it, which starts in half the time of the checkout. */
 async function bundleProgram(): Promise<void> {
-  process.env.ROLLCALL_TEST_PROGRAM = await stageTestProgram(folderOfRun('program'))
+  const folder = folderOfRun('program')
+  await stageProgram(folder)
+  // Windows needs a privilege for other kinds of links.
+  symlinkSync(join(repoRoot, 'node_modules'), join(folder, 'node_modules'), 'junction')
+  process.env.ROLLCALL_TEST_PROGRAM = join(folder, 'bin/rollcall.js')
 }
 
 /**
@@ -88,7 +91,7 @@ async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean
   console.log(`▶ tests: ${files.length} files`)
   const queue = inStartOrder(files)
   const results: FileResult[] = []
-  const lane: Lane = { next: () => queue.shift(), isAlone, isUntracked, fileTimeoutMs: FILE_TIMEOUT_MS }
+  const lane: Lane = { next: () => queue.shift(), isAlone, fileTimeoutMs: FILE_TIMEOUT_MS }
   const nextIfIdle = async (): Promise<string | undefined> => {
     while (queue.some(isAlone)) {
       const isIdle = (await idleProcessors(IDLE_WINDOW_MS)) >= IDLE_PROCESSORS_MIN
@@ -104,7 +107,6 @@ async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean
   const background: Lane = {
     next: nextPure,
     isAlone,
-    isUntracked,
     fileTimeoutMs: 3 * FILE_TIMEOUT_MS,
     isBackground: true,
   }
@@ -136,6 +138,8 @@ async function main(): Promise<number> {
     .filter((path) => (values.part ?? partOf(path)) === partOf(path))
     .filter((path) => values.all || hasWords || isQuick(path))
   leaveCertificatesToNpm(folderOfRun('trust'))
+  // A run starts hundreds of processes, and each would strip the types of the same files and compile them again.
+  process.env.NODE_COMPILE_CACHE = folderOfRun('compiled')
   if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest || values['no-checks'] ? [] : await runChecks()

@@ -1,7 +1,7 @@
 /**
  * Updates the table at the end of docs/zynd-wire.md that maps the rows of Zynd's contract to tests.
  *
- *   node --import tsx --conditions=@rollcall/source scripts/zynd-table.ts
+ *   node --conditions=@rollcall/source scripts/zynd-table.ts
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

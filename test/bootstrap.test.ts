@@ -24,15 +24,12 @@ after(() => {
   for (const folder of folders) rmSync(folder, { recursive: true })
 })
 
-/** Fake npm and compiler that record their calls. `tsx` is an empty module, so scripts are plain JavaScript here. */
+/** Fake npm and compiler that record their calls. */
 const fakeNpm = `#!/usr/bin/env node
   import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
   appendFileSync('calls', 'npm ' + process.argv[2] + '\\n')
   console.log('npm warn something old')
   mkdirSync('node_modules/typescript/bin', { recursive: true })
-  mkdirSync('node_modules/tsx', { recursive: true })
-  writeFileSync('node_modules/tsx/package.json', '{"main":"index.js"}')
-  writeFileSync('node_modules/tsx/index.js', '')
   writeFileSync('node_modules/.package-lock.json', '{}')
   writeFileSync('node_modules/typescript/bin/tsc',
     "require('node:fs').appendFileSync('calls', 'tsc ' + process.argv.slice(2).join(' ') + '\\\\n')")
@@ -45,7 +42,7 @@ function makeCheckout(): string {
   mkdirSync(join(folder, 'packages', 'core'), { recursive: true })
   mkdirSync(join(folder, 'fake'), { recursive: true })
   copyFileSync(join(repoRoot, 'scripts/bootstrap.mjs'), join(folder, 'scripts/bootstrap.mjs'))
-  writeFileSync(join(folder, 'package.json'), '{"type":"module","engines":{"node":">=20.19"}}')
+  writeFileSync(join(folder, 'package.json'), '{"type":"module","engines":{"node":">=26"}}')
   writeFileSync(join(folder, 'package-lock.json'), '{}')
   writeFileSync(join(folder, 'packages/core/package.json'), '{}')
   writeFileSync(join(folder, 'packages/core/tsconfig.json'), '{}')

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { CHECKERS } from '@rollcall/simulator'
 import { listRepo, repoRoot } from '../scripts/repo.ts'
-import { isTestFile, mayBeSkipped, ON_OLDEST_NODE, partOf } from '../scripts/test-files.ts'
+import { isTestFile, mayBeSkipped, partOf } from '../scripts/test-files.ts'
 
 /** Runs seeds with all checkers. */
 const SIMULATION = 'packages/simulator/test/ordinary.test.ts'
@@ -84,11 +84,4 @@ test('.ci/run checks the install of README, durability, liveness, personal accou
     'test/story/own-accounts.test.ts',
   ]
   assert.deepEqual(promised.filter(runsInCi), promised)
-})
-
-test('each file that is listed for Node 20 exists, and runs there', () => {
-  assert.deepEqual(
-    files.filter((path) => partOf(path) === 'oldest'),
-    ON_OLDEST_NODE.toSorted(),
-  )
 })

@@ -30,8 +30,7 @@ async function linesOf(contents: Record<string, string>, fileTimeoutMs = 120_000
   })
   const results: FileResult[] = []
   const isAlone = (path: string): boolean => basename(path).startsWith('alone')
-  const isUntracked = (path: string): boolean => basename(path).startsWith('untracked')
-  await runLane({ next: () => queue.shift(), isAlone, isUntracked, fileTimeoutMs }, (result) => results.push(result))
+  await runLane({ next: () => queue.shift(), isAlone, fileTimeoutMs }, (result) => results.push(result))
   return conclusionOf(results).lines
 }
 
@@ -87,22 +86,6 @@ test('each kind of failure names its file, and the following files still run', a
     'failed test: aloneBroken.mjs: the process exited with 3',
   ])
   assert.match(lines.slice(6).join('\n'), /^failed test: late\.mjs .*too late.*\ntests: 5 passed, 6 failed, 1 skipped$/)
-})
-
-test('a file whose promises are not followed keeps its hooks, and an uncaught error still fails the run', async () => {
-  const lines = await linesOf({
-    untracked: `import { executionAsyncId } from 'node:async_hooks'
-      let hooks = 0; afterEach(() => hooks++)
-      test('a', async () => { await 0; const id = executionAsyncId(); await 0; assert.equal(executionAsyncId(), id) })
-      test('b', () => assert.equal(hooks, 1))`,
-    tracked: `test('c', () => new Promise(() => setImmediate(() => { throw new Error('blamed') })))`,
-    untrackedThrows: `test('d', () => new Promise((done) => setImmediate(() => { setImmediate(done); throw new Error('lost') })))`,
-  })
-  assert.equal(lines[0], 'failed test: c (tracked.mjs): blamed')
-  assert.match(
-    lines.slice(1).join('\n'),
-    /^failed test: untrackedThrows\.mjs .*lost.*\ntests: 3 passed, 2 failed, 0 skipped$/,
-  )
 })
 
 test('a file that hangs fails after its timeout', async () => {

@@ -82,7 +82,7 @@ test('a service is listed once, and an instance whose connection is lost leaves 
   assert.deepEqual(await versions('/v0.1/servers?version=1.0.0'), [[3]])
   assert.equal((await tool('get_agent', { id: 'shop/checkout' })).structuredContent.id, second.agent.id)
   const entries: { metadata: { entityId: string } }[] = []
-  for (let token: string | undefined = ''; token !== undefined; ) {
+  for (let token: string | undefined = ''; token !== undefined;) {
     const page = await json(`/ard/agents?pageSize=1&pageToken=${token}`)
     entries.push(...page.items)
     token = page.pageToken

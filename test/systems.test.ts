@@ -77,8 +77,7 @@ test('without /proc, the servers of a killed watcher are found with ps', async (
   t.after(() => pipe.close())
   // Only the way through /proc needs it.
   writeScript(at('cut'), 'exit 1')
-  const loader = process.env.ROLLCALL_TEST_LOADER ?? 'tsx'
-  execFileSync(process.execPath, ['--import', loader, '--input-type=module', '-e', script, `run-${process.pid}`], {
+  execFileSync(process.execPath, ['--input-type=module', '-e', script, `run-${process.pid}`], {
     env: { PATH: `${at('')}:${process.env.PATH}` },
   })
   await until(10_000, 'its end', async () => hasEnded(pid))

@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@v8
         with:

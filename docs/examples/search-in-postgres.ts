@@ -33,7 +33,7 @@ const copy = async (id: string) => {
 
 const copyAll = async () => {
   const [start] = await sql`select now()`
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = (await registry.read(`/v1/entities?limit=100&after=${after}`)) as { entities: Entity[] }
     for (const entity of page.entities) await save(entity)
     const last = page.entities.at(-1)

@@ -35,5 +35,5 @@ services are ignored.
 
 ### Files
 
-Text files may be UTF-8 or UTF-16, with any line ends. Node keys and cluster keys are 32 bytes, not text. The files that a
+Text files may be UTF-8, or UTF-16 with a byte order mark, with any line ends. Node keys and cluster keys are 32 bytes, not text. The files that a
 node reads may have 4 MiB; backups and the files of issuers have no limit. In the file of admin tokens, \`#\` starts a comment.`

@@ -1,6 +1,5 @@
 /**
- * Stages `rollcall`: the command and the node in one bundle with the tested version of each dependency. npm ignores the
- * `overrides` of installed packages, so users would otherwise get other versions, some of which require a newer Node.
+ * Stages `rollcall`: the command and the node in one bundle with the tested version of each dependency.
  * The package also contains the client as `rollcall/client`, and the watcher as `rollcall/watcher`.
  */
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -66,7 +65,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     external: [...EXTERNAL, OPTIONAL],
     // Its build for Node loads its own files in a way that a bundler cannot follow.
     alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },

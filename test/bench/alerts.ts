@@ -136,7 +136,7 @@ const run = async (title: string, { quick, say }: BenchOptions, faults?: Faults)
       if (number % 6 === 2) await faults?.kill(cluster.node(Math.floor(number / 6)))
       await pause(KILL_EVERY_MS)
     }
-    for (const endMs = performance.now() + PATIENCE_MS; missed() > 0 && performance.now() < endMs; ) await pause(250)
+    for (const endMs = performance.now() + PATIENCE_MS; missed() > 0 && performance.now() < endMs;) await pause(250)
     await pause(REPEATS_MS)
     await faults?.settled()
     isOver = true

@@ -19,7 +19,7 @@ const bundle = async (root: string, target: string): Promise<string> => {
   if (!existsSync(join(root, STAGE))) return join(root, 'packages/cli/bin/rollcall.js')
   await mkdir(target)
   const script = `await (await import('./${STAGE}')).stageProgram(process.argv[1])`
-  await promisify(execFile)(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, target], {
+  await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script, target], {
     cwd: root,
   })
   await symlink(join(root, 'node_modules'), join(target, 'node_modules'))

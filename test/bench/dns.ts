@@ -46,7 +46,7 @@ const cpuOf = async (
   ask: (number: number) => Promise<unknown>,
 ): Promise<Figure> => {
   const rounds: number[] = []
-  for (let next = 0; rounds.length < 3; ) {
+  for (let next = 0; rounds.length < 3;) {
     const end = next + count
     await node.look()
     const client = async (): Promise<void> => {

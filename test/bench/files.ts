@@ -5,7 +5,7 @@ import { inFolder } from '../../packages/watcher/test/folder.ts'
 import { EXCESSIVE, ORDINARY } from '../../packages/watcher/test/large-files.ts'
 import type { Bench, Figure } from './bench.ts'
 
-/** Uses the built package, because a loader of TypeScript has its own cost. */
+/** Uses the built package, because stripping types has its own cost. */
 const READER = `
   const { parseServices, readLargeText } = await import('@rollcall/watcher/file')
   const [path, before] = [process.argv[1], process.cpuUsage()]

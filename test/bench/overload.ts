@@ -51,7 +51,7 @@ const requests = (input: OverloadInput): Promise<OverloadOutput> =>
 const recovery = async (node: BenchNode): Promise<number> => {
   const startedMs = performance.now()
   const [registration] = signRegistrations(`after-${startedMs}`, 1)
-  for (let served = 0; served < 11; ) {
+  for (let served = 0; served < 11;) {
     const isLast = served === 10
     const { status } = isLast
       ? await call(`${node.url}/v1/entities`, { method: 'POST', body: registration?.body ?? '' })

@@ -35,12 +35,7 @@ after(async () => {
 })
 
 const startCopy = (): ChildProcess => {
-  const args = [
-    '--import',
-    process.env.ROLLCALL_TEST_LOADER ?? 'tsx',
-    '--conditions=@rollcall/source',
-    'search-in-postgres.ts',
-  ]
+  const args = ['--conditions=@rollcall/source', 'search-in-postgres.ts']
   const child = spawn(process.execPath, args, {
     cwd: folder,
     env: { ...process.env, ...database.env },

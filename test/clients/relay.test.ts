@@ -34,7 +34,7 @@ describe('an agent without a reachable port', {
     const server = fileURLToPath(new URL('support/isolated-agent.ts', import.meta.url))
     const run = [ROLLCALL, 'run', '--expose', '5000/mcp', '--registry', url, '--key', join(folder, 'agent.json')]
     agent = await isolated(
-      [process.execPath, ...run, '--name', 'tides', '--', process.execPath, '--import', 'tsx', server, OLDER_MCP, A2A],
+      [process.execPath, ...run, '--name', 'tides', '--', process.execPath, server, OLDER_MCP, A2A],
       { file: join(folder, 'way-out'), port: Number(new URL(url).port), env: process.env },
     )
     agent.stderr?.on('data', (chunk) => (output += chunk))

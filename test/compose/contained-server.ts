@@ -1,7 +1,7 @@
 /** Follows "Run a local server in a container" of docs/calls.md, with a server that reads any file and never ends by itself. */
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { parse } from 'yaml'
+import { load } from 'js-yaml'
 import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
 import { atDesk } from '../../packages/cli/test/command.ts'
@@ -24,7 +24,7 @@ readline.createInterface(process.stdin).on('line', (line) => {
 const entryOfGuide = (folder, label) => {
   const guide = readFileSync(new URL('../../docs/calls.md', import.meta.url), 'utf8')
   const [, yaml] = /### Run a local server in a container.*?```yaml(.*?)```/s.exec(guide)
-  const [entry] = parse(yaml.replace('/srv/notes', folder)).services
+  const [entry] = load(yaml.replace('/srv/notes', folder)).services
   const image = ['--label', label, '--network=none', '--entrypoint=node', BASE_IMAGE, '-e', SERVER]
   return { ...entry, args: [...entry.args.slice(0, -1), ...image], env: { NOTES_TOKEN: `\${caller.secret}` } }
 }

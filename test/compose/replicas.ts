@@ -2,7 +2,7 @@
 import type { LabelsInit } from './labels.ts'
 
 /** The base of our image, which exposes no ports. */
-export const BASE_IMAGE = 'node:24-bookworm-slim'
+export const BASE_IMAGE = 'node:26-bookworm-slim'
 const PORT = 8080
 const SERVER = `const server = require('http').createServer(({ url }, answer) => {
   if (url === '/crash') answer.writeHead(200, { connection: 'close' }).end(() => process.exit(3))

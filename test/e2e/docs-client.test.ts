@@ -34,11 +34,7 @@ const run = async (code: string): Promise<{ readonly exit: number | null; readon
     .replaceAll('http://127.0.0.1:8081', cluster.node(0).url)
     .replaceAll('http://127.0.0.1:8082', cluster.node(1).url)
   await writeFile(file, addressed)
-  const child = spawn(
-    process.execPath,
-    ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--conditions=@rollcall/source', file],
-    { cwd: root },
-  )
+  const child = spawn(process.execPath, ['--conditions=@rollcall/source', file], { cwd: root })
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += String(text)))
   try {

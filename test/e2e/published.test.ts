@@ -46,7 +46,7 @@ const example = async (name: string, language: string): Promise<string> => {
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'rollcall-published-'))
   const tarballs = join(folder, 'tarballs')
-  const pack = ['--import', 'tsx', '--conditions=@rollcall/source', 'scripts/pack.ts', tarballs]
+  const pack = ['--conditions=@rollcall/source', 'scripts/pack.ts', tarballs]
   const env = { ...process.env, GITHUB_SERVER_URL: 'https://github.com', GITHUB_REPOSITORY: 'example/rollcall' }
   const { stdout } = await execute(process.execPath, pack, { cwd: repoRoot, env })
   await writeFile(join(folder, 'package.json'), '{}')

@@ -77,7 +77,7 @@ test('behind a proxy, a node delivers alerts, loads the keys of an issuer and se
     const node = [ROLLCALL, 'node', 'start', '--data', desk.path('data'), '--http', http]
     const args = [`http://${http}`, await provider.tokenFor('rollcall', 600), webhook.url, ...node]
     const way = { file: desk.path('way.sock'), port: Number(proxy.address.split(':')[1]), env }
-    const inside = new Running(await isolated([process.execPath, '--import', 'tsx', '--eval', INSIDE, ...args], way))
+    const inside = new Running(await isolated([process.execPath, '--eval', INSIDE, ...args], way))
     t.after(() => inside.kill('SIGKILL'))
     await inside.printed(/isOutsideReached.*\n/, 180_000)
     inside.kill('SIGKILL')

@@ -18,13 +18,9 @@ test('five real nodes lose nothing, revive nothing and end equal after each kind
   const reason = obstacle()
   if (reason !== undefined) return t.skip(reason)
   const folder = mkdtempSync(join(tmpdir(), 'rollcall-nemesis-'))
-  const child = spawn(
-    process.execPath,
-    ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--conditions=@rollcall/source', MAIN, '--out', folder],
-    {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    },
-  )
+  const child = spawn(process.execPath, ['--conditions=@rollcall/source', MAIN, '--out', folder], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
   killWithThisProcess(child)
   const [output] = await Promise.all([text(child.stdout), once(child, 'exit')])
   assert.equal(child.exitCode, 0, output)

@@ -170,7 +170,7 @@ for (const release of ['6e4ca93', 'b0feae96']) {
     const killedAt = async (point: number): Promise<boolean> => {
       const location = join(folder, `killed-${point}`, 'store')
       cpSync(original, location, { recursive: true })
-      const flags = ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--conditions=@rollcall/source']
+      const flags = ['--conditions=@rollcall/source']
       const [code, signal] = await once(spawn(process.execPath, [...flags, program, location, String(point)]), 'exit')
       assert.ok(code === 0 || signal === 'SIGKILL')
       assert.ok(await checkStore(location))

@@ -42,6 +42,14 @@ export const patternRules: readonly PatternRule[] = [
     },
   },
   {
+    name: 'each property is awaited',
+    message: 'without await, the test passes before its cases have run',
+    applies: isCode,
+    sees: 'code',
+    pattern: /(?<!\b(?:await|return) |=>\s+)\bfc\.assert\(/g,
+    sample: { path: 'test/a.test.ts', bad: ['fc.assert(law)'], good: ['await fc.assert(law)', '() => fc.assert(law)'] },
+  },
+  {
     name: 'no error is swallowed',
     message: 'a catch says what it does with the error',
     applies: isCode,

@@ -39,7 +39,7 @@ const watched = async (t, service) => {
   t.after(() => watcher.stop())
   await shown(service.name, (entity) => isActive(entity) && entity.tools_count === 1)
   const pass = async (ms) => {
-    for (const endMs = clock.monotonicMs() + ms; clock.monotonicMs() < endMs; ) {
+    for (const endMs = clock.monotonicMs() + ms; clock.monotonicMs() < endMs;) {
       // The sweep and the cleanup of logins have a timer each. The third is set when a visit has ended.
       while (clock.pending < 3) await new Promise(setImmediate)
       clock.runNext(INTERVAL_MS)

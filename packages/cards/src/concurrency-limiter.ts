@@ -10,7 +10,10 @@ interface Waiting {
   readonly start: () => void
 }
 
-/** Concurrency limiter with a bounded queue and fair shares. */
+/**
+ * Concurrency limiter with a bounded queue and fair shares. The queue of `p-limit` is strictly in order, so one caller or one slow
+ * host could fill it for all others.
+ */
 export class ConcurrencyLimiter {
   readonly #runningMax: number
   readonly #waitingMax: number

@@ -7,9 +7,8 @@
  */
 import { isWellFormedJson, parseJsonObject } from '@rollcall/protocol'
 
-const SPACE = /[ \t\n\r]*/y
-const STRING = /"(?:[^"\\]+|\\.)*"/y
-const LITERAL = /[^\s,\]}]+/y
+/** Matches each string, and the colon after it if it is a key. */
+const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"\s*(:)?/g
 
 /**
  * Returns the canonical form of a JSON object, without the top-level members named in `omit`. Returns undefined if the
@@ -19,72 +18,24 @@ const LITERAL = /[^\s,\]}]+/y
 export const canonicalText = (text: string, omit: readonly string[]): string | undefined => {
   const parsed = parseJsonObject(text)
   if (parsed === undefined || !isWellFormedJson(parsed)) return undefined
-  const reader = new Reader(text)
-  const canonical = reader.value(omit)
-  return reader.hasRepeatedKey ? undefined : canonical
+  let keys = 0
+  let top = {}
+  // The reviver starts at the leaves, and turns each value into its canonical text.
+  JSON.parse(text, (_, value, { source }) => {
+    if (Array.isArray(value)) return `[${value.join(',')}]`
+    if (source !== undefined) return typeof value === 'string' ? JSON.stringify(value) : source
+    keys += Object.keys(value).length
+    top = value
+    return objectText(value, [])
+  })
+  const written = text.matchAll(STRING).reduce((count, [, colon]) => count + Number(colon !== undefined), 0)
+  return keys === written ? objectText(top, omit) : undefined
 }
 
-/** Tokenizer for valid JSON of bounded depth. */
-class Reader {
-  readonly #text: string
-  #at = 0
-  hasRepeatedKey = false
-
-  constructor(text: string) {
-    this.#text = text
-  }
-
-  value(omit: readonly string[] = []): string {
-    this.#take(SPACE)
-    const first = this.#text[this.#at]
-    if (first === '{') return this.#object(omit)
-    if (first === '[') return this.#array()
-    if (first === '"') return JSON.stringify(this.#string())
-    return this.#take(LITERAL)
-  }
-
-  #object(omit: readonly string[]): string {
-    const members = new Map<string, string>()
-    this.#at++
-    while (!this.#ends('}')) {
-      const key = this.#string()
-      this.#take(SPACE)
-      this.#at++
-      const value = this.value()
-      if (members.has(key)) this.hasRepeatedKey = true
-      members.set(key, value)
-    }
-    const shown = [...members.keys()].filter((key) => !omit.includes(key)).sort()
-    return `{${shown.map((key) => `${JSON.stringify(key)}:${members.get(key)}`).join(',')}}`
-  }
-
-  #array(): string {
-    const items: string[] = []
-    this.#at++
-    while (!this.#ends(']')) items.push(this.value())
-    return `[${items.join(',')}]`
-  }
-
-  /** Skips white space and a comma. Returns true after consuming the closing bracket. */
-  #ends(bracket: string): boolean {
-    this.#take(SPACE)
-    if (this.#text[this.#at] === ',') {
-      this.#at++
-      this.#take(SPACE)
-    }
-    if (this.#text[this.#at] !== bracket) return false
-    this.#at++
-    return true
-  }
-
-  #string(): string {
-    return String(JSON.parse(this.#take(STRING)))
-  }
-
-  #take(pattern: RegExp): string {
-    pattern.lastIndex = this.#at
-    const [found = ''] = pattern.exec(this.#text) ?? []
-    this.#at += found.length
-    return found
-  }
+const objectText = (members: Readonly<Record<string, string>>, omit: readonly string[]): string => {
+  const keys = Object.keys(members).filter((key) => !omit.includes(key))
+  return `{${keys
+    .sort()
+    .map((key) => `${JSON.stringify(key)}:${members[key]}`)
+    .join(',')}}`
 }

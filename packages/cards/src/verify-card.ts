@@ -23,8 +23,7 @@ export type CardSignature = 'verified' | 'unverified' | 'unsigned'
 
 /** `invalid`: the card contradicts the registration and is never served. */
 export type CardCheck =
-  | { readonly signature: CardSignature }
-  | { readonly signature: 'invalid'; readonly reason: string }
+  { readonly signature: CardSignature } | { readonly signature: 'invalid'; readonly reason: string }
 
 const SIGNATURES_MAX = 8
 

@@ -5,7 +5,7 @@ import { describe, test } from 'node:test'
 import { isPublicAddress } from '@rollcall/outbound'
 import { canonicalJson, cardPlaces, entityIdOf, type Json } from '@rollcall/protocol'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { startAgent } from '../../gateway/test/support/agent.ts'
 import { within } from '../../gateway/test/support/within.ts'
 import { createCardCache } from '../src/card-cache.ts'
@@ -14,9 +14,9 @@ import { fetchText } from '../src/fetch-text.ts'
 import { canonicalText } from '../src/raw-json.ts'
 
 describe('canonical text (zynd-wire §2)', () => {
-  test('equals the canonical form of the parsed value for text written by JavaScript', () => {
+  test('equals the canonical form of the parsed value for text written by JavaScript', async () => {
     const object = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ maxDepth: 4 }))
-    fc.assert(
+    await fc.assert(
       fc.property(object, fc.constantFrom(0, 2), (value, indent) => {
         const text = JSON.stringify(value, null, indent)
         assert.equal(canonicalText(text, []), canonicalJson(JSON.parse(text) as Json))

@@ -18,7 +18,7 @@ if (existsSync(fileURLToPath(entry))) {
   process.exitCode = await main(process.argv.slice(2))
 } else {
   // Import conditions cannot change at run time, so the sources need their own process.
-  const flags = ['--import', import.meta.resolve('tsx'), '--conditions=@rollcall/source']
+  const flags = ['--conditions=@rollcall/source']
   const child = spawn(process.execPath, [...flags, ...process.argv.slice(1)], { stdio: 'inherit' })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2']) {
     // At a terminal, Ctrl-C already reaches the child. On Windows, every signal does.

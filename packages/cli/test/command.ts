@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 
 const binary = fileURLToPath(new URL('../bin/rollcall.js', import.meta.url))
 const built = process.env.ROLLCALL_TEST_PROGRAM ?? binary
-const sources = ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--conditions=@rollcall/source']
+const sources = ['--conditions=@rollcall/source']
 
 export interface Ended {
   readonly code: number | null

@@ -18,8 +18,7 @@ test('a child of dev that ignores SIGTERM is killed after dev was', (t) =>
       console.log('started')`
     // The guard then counts its seconds at once.
     symlinkSync('/usr/bin/true', desk.path('sleep'))
-    const loader = process.env.ROLLCALL_TEST_LOADER ?? 'tsx'
-    const dev = spawn(process.execPath, ['--import', loader, '--input-type=module', '-e', script], {
+    const dev = spawn(process.execPath, ['--input-type=module', '-e', script], {
       env: { ...process.env, PATH: desk.path('') },
       stdio: ['ignore', 'pipe', 'inherit'],
     })
@@ -39,7 +38,7 @@ test('a child of dev cleans up without a signal, which Windows lacks', () =>
       process.on('SIGTERM', () => { console.log('connected:', process.connected); clearInterval(alive) })
       stopWithDev()
       console.log('ready')`
-    const args = ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--input-type=module', '-e', script]
+    const args = ['--input-type=module', '-e', script]
     const logFile = desk.path('child.log')
     const child = new Child({ name: 'child', args, env: {}, logFile, onUnexpectedExit: () => undefined })
     await until(30_000, 'the child', async () => child.tail().includes('ready'))

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { test } from 'node:test'
 import { parseServices } from '@rollcall/watcher/file'
-import { parse } from 'yaml'
+import { load } from 'js-yaml'
 import { atDesk, type Desk } from './command.ts'
 
 const variable = (name: string): string => `\${${name}}`
@@ -43,7 +43,7 @@ const imported = async (desk: Desk, file: string, content: unknown, ...flags: st
   assert.equal(code, 0, stderr)
   assert.doesNotMatch(stdout + stderr, /hush/i)
   parseServices(stdout, file, {})
-  const services: readonly Written[] = parse(stdout).services
+  const services: readonly Written[] = load(stdout).services
   return { services, names: services.map(({ name }) => name), report: stderr }
 }
 
@@ -56,7 +56,7 @@ const added = async (desk: Desk, ...args: string[]) => {
   const text = readFileSync(out, 'utf8')
   assert.doesNotMatch(text + stdout + stderr, /hush/i)
   parseServices(text, out, {})
-  return { text, stdout, services: Object.values<Written>(parse(text).services) }
+  return { text, stdout, services: Object.values<Written>(load(text).services) }
 }
 
 test('servers that their editor has turned off are left out', () =>

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parseServices } from '@rollcall/watcher/file'
-import { parse } from 'yaml'
+import { load } from 'js-yaml'
 import { atDesk, type Desk } from './command.ts'
 
 const variable = (name: string): string => `\${${name}}`
@@ -14,7 +14,7 @@ const imported = async (desk: Desk, file: string, content: unknown, ...flags: st
   assert.equal(code, 0, stderr)
   assert.doesNotMatch(stdout + stderr, /hush/i)
   parseServices(stdout, file, {})
-  return { services: parse(stdout).services, report: stderr }
+  return { services: load(stdout).services, report: stderr }
 }
 
 test('the files of all editors give the same service', () =>

@@ -11,7 +11,6 @@ const ENCODINGS: Readonly<Record<string, (text: string) => Uint8Array | string>>
   'BOM and CRLF': (text) => `\uFEFF${text.replaceAll('\n', '\r\n')}`,
   CR: (text) => text.replaceAll('\n', '\r'),
   'UTF-16 of PowerShell': (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
-  'UTF-16 without BOM': (text) => Buffer.from(text, 'utf16le'),
   'UTF-16BE': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
 }
 

@@ -97,7 +97,7 @@ export class EndpointCheck {
         return status < 300 ? `${url} is not an MCP server` : `${url} answered ${status}`
       }
       const response = await ask(url, { signal })
-      if (kind === 'a2a' && response.ok) JSON.parse(await boundedText(response, signal))
+      if (kind === 'a2a' && response.ok) JSON.parse(await boundedText(response))
       else await response.body?.cancel()
       // An agent that asks for credentials is alive.
       return response.ok || asksForLogin(response.status) ? undefined : `${url} answered ${response.status}`

@@ -74,11 +74,11 @@ const greetIn = async (asked: McpDialect, request: EndpointRequest): Promise<Mcp
   let isAccepted = asked === 'sessions' && response.ok
   try {
     if (asked === 'sse') {
-      const stream = await sseTransportOf(response, signal)
+      const stream = await sseTransportOf(response)
       dialect = stream && asked
       return { dialect, status, namesMetadata, stream, isOfGet: true }
     }
-    const message = await answerIn(response, signal)
+    const message = await answerIn(response)
     const [result, error] = [message?.result, message?.error].map((part) => (isJsonObject(part) ? part : undefined))
     isAccepted &&= error === undefined
     const isGreeted = result?.[asked === 'stateless' ? 'supportedVersions' : 'protocolVersion'] !== undefined

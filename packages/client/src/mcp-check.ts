@@ -75,8 +75,8 @@ const replyTo = async (ask: Ask, { url, fetch, signal }: EndpointRequest): Promi
   const response = await fetch(url, { ...MCP_REQUESTS[ask], signal })
   const { status } = response
   try {
-    const isAlive = asksForLogin(status) || (await isOfServer(response, ask, signal))
-    const stream = ask === 'get' ? await sseTransportOf(response, signal) : undefined
+    const isAlive = asksForLogin(status) || (await isOfServer(response, ask))
+    const stream = ask === 'get' ? await sseTransportOf(response) : undefined
     await Promise.allSettled([stream?.body?.cancel()])
     return { isAlive, status, shape: `${status} ${mediaTypeOf(response)}`, isSse: stream !== undefined }
   } finally {
@@ -84,11 +84,11 @@ const replyTo = async (ask: Ask, { url, fetch, signal }: EndpointRequest): Promi
   }
 }
 
-const isOfServer = async (response: Response, ask: Ask, signal: AbortSignal): Promise<boolean> => {
-  if (isEventStream(response)) return ask !== 'get' && (await answerIn(response, signal)) !== undefined
+const isOfServer = async (response: Response, ask: Ask): Promise<boolean> => {
+  if (isEventStream(response)) return ask !== 'get' && (await answerIn(response)) !== undefined
   if (mediaTypeOf(response) === 'text/html' && response.ok) return false
   // Not every server gives its errors the type of JSON.
-  const text = await boundedText(response, signal)
+  const text = await boundedText(response)
   const { jsonrpc, result, error } = parseJsonObject(text) ?? {}
   if (jsonrpc === '2.0' && (result ?? error) !== undefined) return true
   return (

@@ -1,7 +1,7 @@
 import { tunnelDispatcher } from './http/proxied-fetch.ts'
 import { proxyFor } from './proxy.ts'
 
-/** Subset of the WebSocket interface that the client uses, as in browsers, Node 22 and `ws`. */
+/** Subset of the WebSocket interface that the client uses, as in browsers, Node and `ws`. */
 export interface WebSocketLike {
   send(text: string): void
   close(code?: number, reason?: string): void
@@ -14,18 +14,11 @@ export interface WebSocketLike {
 
 export type WebSocketClass = new (url: string) => WebSocketLike
 
-/** Returns the WebSocket class of the platform. @throws Error on Node 20, which has none. */
-export const platformWebSocket = (): WebSocketClass => {
-  const found: unknown = globalThis.WebSocket
-  if (typeof found === 'function') {
-    return class extends (found as new (url: string, ...options: object[]) => WebSocketLike) {
-      constructor(url: string) {
-        const proxy = proxyFor(url)
-        super(url, ...(proxy === undefined ? [] : [{ dispatcher: tunnelDispatcher(proxy) }]))
-      }
+/** Returns the WebSocket class of the platform. On Node, it follows the variables for proxies. */
+export const platformWebSocket = (): WebSocketClass =>
+  class extends (WebSocket as new (url: string, ...options: object[]) => WebSocketLike) {
+    constructor(url: string) {
+      const proxy = proxyFor(url)
+      super(url, ...(proxy === undefined ? [] : [{ dispatcher: tunnelDispatcher(proxy) }]))
     }
   }
-  throw new Error(
-    'this platform has no WebSocket: set the `WebSocket` option, on Node to `nodeWebSocket` of @rollcall/client/node',
-  )
-}

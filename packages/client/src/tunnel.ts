@@ -29,7 +29,7 @@ const tunnel = async (proxy: ProxyChoice, { protocol, hostname, port }: URL): Pr
   const { Client } = (await import('undici')).default
   const isSecure = protocol === 'wss:'
   const target = `${hostname}:${port || (isSecure ? 443 : 80)}`
-  const client = new Client(proxy.origin, { connectTimeout: TIMEOUT_MS, headersTimeout: TIMEOUT_MS })
+  const client = new Client(proxy.origin, { allowH2: false, connectTimeout: TIMEOUT_MS, headersTimeout: TIMEOUT_MS })
   const { socket, statusCode } = await client
     .connect({ path: target, headers: { ...proxy.headers(), host: target } })
     .finally(() => client.destroy())

@@ -6,7 +6,7 @@
  * had no cursor yet.
  */
 import { parseJsonObject } from '@rollcall/protocol'
-import { type ServerSentEvent, SseParser } from '@rollcall/utils'
+import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import type { TransitionEvent } from './answers.ts'
 import { backoffMs } from './backoff.ts'
 import { type Clock, pause, type Random } from './clock.ts'
@@ -41,6 +41,7 @@ interface Io {
 /** Feeds without any data for this long, including comments, are considered dead. */
 const SILENCE_MS = 90_000
 const CONNECT_TIMEOUT_MS = 10_000
+const EVENT_CHARS_MAX = 1024 * 1024
 
 /**
  * Iterates over the events. @throws RollcallError if a node rejects the request. Retries all other failures without
@@ -54,11 +55,15 @@ export async function* watchEvents(
   const roster = new Roster(registries)
   let cursor = options.since
   let mayHaveMissed = false
-  for (let failures = 0; options.signal?.aborted !== true; ) {
+  for (let failures = 0; options.signal?.aborted !== true;) {
     let error: RollcallError
-    const parser = new SseParser()
+    // The node also sends its cursor without an event.
+    let lastId: string | undefined
+    const onId = (id: string): void => {
+      lastId = id
+    }
     try {
-      for await (const event of readFeed(io, roster.current, { since: cursor, parser, signal: options.signal })) {
+      for await (const event of readFeed(io, roster.current, { since: cursor, onId, signal: options.signal })) {
         failures = 0
         io.onEvent?.(roster.current)
         if (event === 'open') {
@@ -75,7 +80,7 @@ export async function* watchEvents(
       if (!(thrown instanceof RollcallError) || !thrown.retryable) throw thrown
       error = thrown
     }
-    if (parser.lastId !== '') cursor = parser.lastId
+    cursor = lastId || cursor
     mayHaveMissed ||= cursor === undefined
     const registry = roster.current
     if (failures > 0) roster.advance()
@@ -89,9 +94,13 @@ export async function* watchEvents(
 async function* readFeed(
   io: Io,
   registry: string,
-  feed: { readonly since: string | undefined; readonly parser: SseParser; readonly signal: AbortSignal | undefined },
+  feed: {
+    readonly since: string | undefined
+    readonly onId: (id: string) => void
+    readonly signal: AbortSignal | undefined
+  },
 ): AsyncGenerator<TransitionEvent | 'open'> {
-  const { since, parser, signal } = feed
+  const { since, onId, signal } = feed
   const watchdog = new Watchdog(io.clock, CONNECT_TIMEOUT_MS, signal)
   const path = since === undefined ? '/v1/events' : `/v1/events?since=${encodeURIComponent(since)}`
   try {
@@ -103,10 +112,13 @@ async function* readFeed(
     if (!response.ok || response.body === null) throw await errorOfResponse(response, registry)
     yield 'open'
     const decoder = new TextDecoder()
+    const events: EventSourceMessage[] = []
+    const parser = createParser({ onId, onEvent: (event) => events.push(event), maxBufferSize: EVENT_CHARS_MAX })
     watchdog.restart(SILENCE_MS)
-    for await (const chunk of chunksOf(response.body, watchdog.signal)) {
+    for await (const chunk of chunksOf(response.body)) {
       watchdog.restart(SILENCE_MS)
-      for (const event of parser.push(decoder.decode(chunk, { stream: true }))) {
+      parser.feed(decoder.decode(chunk, { stream: true }))
+      for (const event of events.splice(0)) {
         const transition = transitionOf(event)
         if (transition !== undefined) yield transition
       }
@@ -132,11 +144,11 @@ const errorOfResponse = async (response: Response, registry: string): Promise<Ro
  * Converts a server-sent event. Returns undefined for others, and for the last event of a slow reader. In that case the
  * feed resumes after the last received event, or the node reports a gap.
  */
-const transitionOf = (event: ServerSentEvent): TransitionEvent | undefined => {
+const transitionOf = (event: EventSourceMessage): TransitionEvent | undefined => {
   const data = parseJsonObject(event.data)
   if (data === undefined || data.reason === 'slow_reader') return undefined
-  const cursor = event.id !== '' ? event.id : data.cursor
-  const type = typeof data.type === 'string' ? data.type : event.event
+  const cursor = event.id || data.cursor
+  const type = typeof data.type === 'string' ? data.type : (event.event ?? 'message')
   return typeof cursor === 'string' ? { ...data, cursor, type } : undefined
 }
 

@@ -45,7 +45,12 @@ const bundle = async (entry: string): Promise<string> => {
 test('the main entry imports neither Node modules nor ws, so it runs in browsers', () => {
   const { files, modules } = reach(join(root, 'src/index.ts'))
   assert.ok(files.size > 15, 'the import graph covers the package')
-  assert.deepEqual([...modules].sort(), ['@rollcall/identity', '@rollcall/protocol', '@rollcall/utils'])
+  assert.deepEqual([...modules].sort(), [
+    '@rollcall/identity',
+    '@rollcall/protocol',
+    '@rollcall/utils',
+    'eventsource-parser',
+  ])
 })
 
 test('the entries bundle for browsers, and the fetch-only entry contains no session code', async (t) => {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Beat, EntityId } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { goodbye, zyndBeat } from './support/beats.ts'
 import { cases } from './support/cases.ts'
 import { Client, newSession } from './support/clients.ts'
@@ -230,8 +230,8 @@ const alive = (shown: string | undefined): boolean => shown === 'active' || show
 describe('three nodes after any history', () => {
   const beating = fc.array(fc.boolean(), { minLength: ENTITIES, maxLength: ENTITIES })
 
-  test('M1, L3, L4, T3: agree on all entries, on the latest operation of each owner, and on the active entities', () => {
-    fc.assert(
+  test('M1, L3, L4, T3: agree on all entries, on the latest operation of each owner, and on the active entities', async () => {
+    await fc.assert(
       fc.property(history(false), beating, (faults, who) => {
         const world = new World()
         for (const fault of faults) world.run(fault)
@@ -251,8 +251,8 @@ describe('three nodes after any history', () => {
     )
   })
 
-  test('T3, L4: also agree if nodes were restored from old backups', () => {
-    fc.assert(
+  test('T3, L4: also agree if nodes were restored from old backups', async () => {
+    await fc.assert(
       fc.property(history(true), beating, (faults, who) => {
         const world = new World()
         for (const fault of faults) world.run(fault)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DeadlineQueue } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 import { ownerOf } from './support/keys.ts'
 
@@ -59,10 +59,9 @@ describe('the deadline queue', () => {
   })
 
   type Action =
-    | { readonly do: 'grant' | 'end'; readonly who: number }
-    | { readonly do: 'pass' | 'forgive'; readonly ms: number }
+    { readonly do: 'grant' | 'end'; readonly who: number } | { readonly do: 'pass' | 'forgive'; readonly ms: number }
 
-  test('L5: matches a simple table of deadlines for any history', () => {
+  test('L5: matches a simple table of deadlines for any history', async () => {
     const who = fc.nat(ids.length - 1)
     const ms = fc.nat(300)
     const action: fc.Arbitrary<Action> = fc.oneof(
@@ -72,7 +71,7 @@ describe('the deadline queue', () => {
       fc.record({ do: fc.constant('forgive' as const), ms }),
     )
     const termMs = 250
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
         const queue = new DeadlineQueue()
         const model = new Map<EntityId, number>()

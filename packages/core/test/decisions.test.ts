@@ -13,7 +13,7 @@ import {
   signDecision,
   UNUSED,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 
 const cluster = nativeSigner(new Uint8Array(32).fill(9))
@@ -73,14 +73,14 @@ describe('C3: decisions of the operator', () => {
     assert.deepEqual(decisions.bans(), [older])
   })
 
-  test('M8: the result does not depend on order or repetition', () => {
+  test('M8: the result does not depend on order or repetition', async () => {
     const decision = fc.record({
       kind: fc.constantFrom('remove', 'ban', 'unban'),
       issuedAtMs: fc.constantFrom(9, 10, 20, 30),
       subjects: fc.subarray([one, two]),
     })
-    fc.assert(
-      fc.property(fc.array(decision, { maxLength: 6 }), fc.infiniteStream(fc.nat()), (list, chance) => {
+    await fc.assert(
+      fc.property(fc.array(decision, { maxLength: 6 }), fc.iterator(fc.nat()), (list, chance) => {
         const decisions = list as Decision[]
         const shuffled = decisions
           .map((each) => ({ each, rank: chance.next().value }))

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { fullNameKey, handleKey, itemOf, merge } from '@rollcall/core'
 import { developerRecordWith, type Entry, entryDelta, LIMITS, type Operation } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 import {
   aboutItself,
@@ -50,8 +50,8 @@ const join = (...entries: readonly Entry[]): Entry | undefined =>
   entries.reduce<Entry | undefined>((sum, one) => merge(sum, one), undefined)
 
 describe('merging developers', () => {
-  test('M8: is commutative, associative and idempotent, compared by item hash', () => {
-    fc.assert(
+  test('M8: is commutative, associative and idempotent, compared by item hash', async () => {
+    await fc.assert(
       fc.property(entry, entry, entry, (a, b, c) => {
         assert.equal(hashOf(join(a, b)), hashOf(join(b, a)))
         const right = join(b, c)

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { describe, test } from 'node:test'
 import { ItemSet, itemOf, type OrderedItem } from '@rollcall/core'
 import { encode } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 import { recordOf, tombstoneOf } from './support/entries.ts'
 import { ownerOf } from './support/keys.ts'
@@ -47,18 +47,18 @@ describe('the digest of a set of items', () => {
     return set
   }
 
-  test('S1e: contains the sum modulo 2^256 and the count, both little-endian', () => {
-    fc.assert(
+  test('S1e: contains the sum modulo 2^256 and the count, both little-endian', async () => {
+    await fc.assert(
       fc.property(hashes, (all) => assert.equal(hex(setOf(keyed(all)).fingerprint()), referenceDigest(all))),
       cases(200),
     )
   })
 
-  test('S1a: does not depend on the order of insertions and removals', () => {
+  test('S1a: does not depend on the order of insertions and removals', async () => {
     const orders = hashes.chain((all) =>
       fc.record({ shuffled: fc.shuffledSubarray(keyed(all), { minLength: all.length }), detour: hashes }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(orders, ({ shuffled, detour }) => {
         const aside = keyed(detour, 1_000)
         const set = setOf([...aside.slice(0, 3), ...shuffled, ...aside.slice(3)])

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { compareStandings, itemOf, merge } from '@rollcall/core'
 import { type Entry, entryBytes, type JsonObject, makeRecord, makeTombstone, operationsOf } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 import { type RecordSaid, recordOf, tombstoneOf } from './support/entries.ts'
 import { ownerOf, signerOf } from './support/keys.ts'
@@ -43,8 +43,8 @@ const join = (held: Entry | undefined, ...entries: readonly Entry[]): Entry | un
   entries.reduce<Entry | undefined>((sum, entry) => merge(sum, entry), held)
 
 describe('the merge of entries', () => {
-  test('M8: is commutative, compared by item hash', () => {
-    fc.assert(
+  test('M8: is commutative, compared by item hash', async () => {
+    await fc.assert(
       fc.property(entry, entry, (a, b) => {
         assert.equal(hashOf(join(undefined, a, b)), hashOf(join(undefined, b, a)))
       }),
@@ -52,8 +52,8 @@ describe('the merge of entries', () => {
     )
   })
 
-  test('M8: is associative, compared by item hash', () => {
-    fc.assert(
+  test('M8: is associative, compared by item hash', async () => {
+    await fc.assert(
       fc.property(entry, entry, entry, (a, b, c) => {
         const right = merge(b, c)
         assert.ok(right)
@@ -63,8 +63,8 @@ describe('the merge of entries', () => {
     )
   })
 
-  test('M8: is idempotent, and returns the existing object if nothing changes', () => {
-    fc.assert(
+  test('M8: is idempotent, and returns the existing object if nothing changes', async () => {
+    await fc.assert(
       fc.property(entry, entry, (a, b) => {
         const held = join(undefined, a, b)
         assert.ok(held)
@@ -76,14 +76,14 @@ describe('the merge of entries', () => {
     )
   })
 
-  test('M8: has the same result for any order and repetition of the same entries', () => {
+  test('M8: has the same result for any order and repetition of the same entries', async () => {
     const shuffled = fc.array(entry, { minLength: 1, maxLength: 4 }).chain((entries) =>
       fc.record({
         one: fc.shuffledSubarray(entries, { minLength: entries.length }),
         two: fc.shuffledSubarray(entries, { minLength: entries.length }),
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, ({ one, two }) => {
         assert.equal(hashOf(join(undefined, ...one)), hashOf(join(undefined, ...two, ...one, ...two)))
       }),
@@ -91,8 +91,8 @@ describe('the merge of entries', () => {
     )
   })
 
-  test('M8: makes two partial states equal after they exchange their entries', () => {
-    fc.assert(
+  test('M8: makes two partial states equal after they exchange their entries', async () => {
+    await fc.assert(
       fc.property(fc.array(entry, { minLength: 1 }), fc.array(entry, { minLength: 1 }), (a, b) => {
         const ours = join(undefined, ...a)
         const theirs = join(undefined, ...b)
@@ -103,8 +103,8 @@ describe('the merge of entries', () => {
     )
   })
 
-  test('M8: is monotonic: merging more entries never loses earlier results', () => {
-    fc.assert(
+  test('M8: is monotonic: merging more entries never loses earlier results', async () => {
+    await fc.assert(
       fc.property(entry, entry, (a, b) => {
         const held = join(undefined, a)
         const joined = merge(held, b)
@@ -195,8 +195,8 @@ describe('all entries that can be constructed from a few requests', () => {
 describe('the order of registrations and deregistrations', () => {
   const signs = (compare: number): number => Math.sign(compare)
 
-  test('M1: is total, with ties only for the same registration', () => {
-    fc.assert(
+  test('M1: is total, with ties only for the same registration', async () => {
+    await fc.assert(
       fc.property(entry, entry, entry, (a, b, c) => {
         const ab = signs(compareStandings(a, b))
         assert.equal(ab + signs(compareStandings(b, a)), 0)
@@ -256,8 +256,8 @@ describe('the order of registrations and deregistrations', () => {
     assert.equal(merge(after, end), end)
   })
 
-  test('M8: gives equal merged states the same encoding', () => {
-    fc.assert(
+  test('M8: gives equal merged states the same encoding', async () => {
+    await fc.assert(
       fc.property(entry, entry, (a, b) => {
         const [ab, ba] = [join(undefined, a, b), join(undefined, b, a)]
         assert.ok(ab && ba)

@@ -18,7 +18,7 @@ import {
   readMemberRow,
 } from '@rollcall/core'
 import { type Beat, type Entry, encodeBeat, encodeDelta, entryDelta, equalBeats } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { documentedBeat, goodbye, nativeBeat, zyndBeat } from './support/beats.ts'
 import { cases } from './support/cases.ts'
 import { Client, clusterWith, passBeating } from './support/clients.ts'
@@ -118,7 +118,7 @@ describe('the rows of the store', () => {
     }
   })
 
-  test('S5: members and the clock round-trip, including the time of silence', () => {
+  test('S5: members and the clock round-trip, including the time of silence', async () => {
     const row: fc.Arbitrary<MemberRow> = fc.record({
       silentMs: fc.nat(),
       supported: fc.option(fc.array(fc.string()), { nil: undefined }),
@@ -132,7 +132,7 @@ describe('the rows of the store', () => {
         { nil: undefined },
       ),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(row, (written) => {
         assert.deepEqual(unwrap(readMemberRow(valueIn(putMember(n1, written)))), structuredClone(written))
       }),
@@ -145,7 +145,7 @@ describe('the rows of the store', () => {
     assert.deepEqual([delBeat(owner.id).kind, delMember(n1).kind], ['del', 'del'])
   })
 
-  test('S5: any bytes in a row are parsed or rejected without a throw', () => {
+  test('S5: any bytes in a row are parsed or rejected without a throw', async () => {
     const readers = [readEntryRow, readBeatRow, readMemberRow, readClockRow]
     const written = [
       ...entries.map((entry) => valueIn(putEntry(entryDelta(entry)))),
@@ -158,7 +158,7 @@ describe('the rows of the store', () => {
         bytes[at % bytes.length] = byte
         return bytes
       })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 64 })), (bytes) => {
         for (const read of readers) assert.equal(typeof read(bytes).ok, 'boolean')
       }),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nobleSigner } from '@rollcall/identity'
 import { base16, decodeRule, RULE_LIMITS, signRule } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Rules } from '../src/rules/rules.ts'
 
 const signer = {
@@ -60,10 +60,10 @@ test('Q2: a change that returns after more later ones than a change names counts
   assert.deepEqual([node.get(keyOf('disable')).isOn, node.size], [true, 1])
 })
 
-test('Q2: nodes agree after any order of changes and fetches', () => {
+test('Q2: nodes agree after any order of changes and fetches', async () => {
   const index = fc.integer({ min: 0, max: 2 })
   const step = fc.tuple(index, fc.oneof(index, fc.boolean()), fc.nat(5))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const nodes = [new Rules(), new Rules(), new Rules()]
       for (const [at, what, timeMs] of steps)

@@ -12,7 +12,7 @@ import {
 } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import { beatCheck, type EntityId, type Entry, type SignatureCheck } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 import { FAST } from './support/settings.ts'
 import { command, run, Storm } from './support/storm.ts'
@@ -37,8 +37,8 @@ const REASONS: Readonly<Record<Effects['transitions'][number]['kind'], readonly 
 }
 
 describe('any history of one node', () => {
-  test('L9, S1a: never throws, keeps derived state equal to a recomputation, and answers each event once', () => {
-    fc.assert(
+  test('L9, S1a: never throws, keeps derived state equal to a recomputation, and answers each event once', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const storm = new Storm()
         for (const one of history) run(storm, one)
@@ -49,7 +49,7 @@ describe('any history of one node', () => {
 
   test('I3: gossips only beats signed by their entity', async () => {
     const checks: SignatureCheck[] = []
-    fc.assert(
+    await fc.assert(
       fc.property(histories, (history) => {
         const storm = new Storm()
         const { node } = storm
@@ -72,8 +72,8 @@ describe('any history of one node', () => {
     }
   })
 
-  test('L1, I3: makes an entity active only by a beat, and inactive only for a reason', () => {
-    fc.assert(
+  test('L1, I3: makes an entity active only by a beat, and inactive only for a reason', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const storm = new Storm()
         const reasons: Effects['transitions'][number][] = []
@@ -85,8 +85,8 @@ describe('any history of one node', () => {
     )
   })
 
-  test('M1, T2: never restores a registration that has ended', () => {
-    fc.assert(
+  test('M1, T2: never restores a registration that has ended', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const storm = new Storm()
         const known = new Map<EntityId, Entry>()
@@ -106,8 +106,8 @@ describe('any history of one node', () => {
     )
   })
 
-  test('S5: changes no entry and no digest by a restart, once everything is on disk', () => {
-    fc.assert(
+  test('S5: changes no entry and no digest by a restart, once everything is on disk', async () => {
+    await fc.assert(
       fc.property(histories, (history) => {
         const storm = new Storm()
         for (const one of history) run(storm, one)
@@ -120,9 +120,9 @@ describe('any history of one node', () => {
     )
   })
 
-  test('A1: keeps a valid audit chain on disk over restarts, and any change of it is located', () => {
+  test('A1: keeps a valid audit chain on disk over restarts, and any change of it is located', async () => {
     const damaged = fc.record({ history: histories, at: fc.nat(), how: fc.constantFrom('flip', 'drop', 'swap') })
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, ({ history, at, how }) => {
         const storm = new Storm()
         for (const one of history) run(storm, one)

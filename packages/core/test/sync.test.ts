@@ -18,7 +18,7 @@ import {
   renewed,
 } from '@rollcall/core'
 import { base16, entityIdOf } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 import { referenceDigest } from './support/reference-digest.ts'
 
@@ -73,13 +73,13 @@ const items = fc.uniqueArray(
   { selector: (one) => one.id, maxLength: 300 },
 )
 
-test('S1: reconciliation finds exactly the differences of any two sets, for all sizes of lists and messages', () => {
+test('S1: reconciliation finds exactly the differences of any two sets, for all sizes of lists and messages', async () => {
   const options = fc.record({
     listMax: fc.integer({ min: 1, max: 40 }),
     branches: fc.integer({ min: 2, max: 20 }),
     messageMax: fc.integer({ min: 2, max: 200 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(items, items, items, options, (common, onlyA, onlyB, sizes) => {
       const inA = uniqueById([...onlyA, ...common])
       const inB = uniqueById([...onlyB, ...common])
@@ -102,9 +102,9 @@ const keyOf = (one: Item): string => `${one.timeMs} ${one.id}`
 
 const uniqueById = (list: readonly Item[]): Item[] => [...new Map(list.map((one) => [one.id, one])).values()]
 
-test('S2: the item set matches a sorted array after any inserts and removals', () => {
+test('S2: the item set matches a sorted array after any inserts and removals', async () => {
   const changes = fc.array(fc.tuple(fc.boolean(), fc.nat(300), fc.nat(20), fc.nat(2)), { maxLength: 600 })
-  fc.assert(
+  await fc.assert(
     fc.property(changes, fc.nat(20), fc.nat(20), (list, from, to) => {
       const set = new ItemSet<Item>()
       const model = new Map<string, Item>()
@@ -267,8 +267,8 @@ const repairing = (
   }
 }
 
-test('S1: two sides that repair differences during the sync end with equal sets', () => {
-  fc.assert(
+test('S1: two sides that repair differences during the sync end with equal sets', async () => {
+  await fc.assert(
     fc.property(items, items, items, fc.integer({ min: 1, max: 50 }), (common, onlyA, onlyB, gatheredMax) => {
       const [a, b] = [new Side([...common, ...onlyA]), new Side([...common, ...onlyB])]
       repairing(a, b, gatheredMax)
@@ -278,9 +278,9 @@ test('S1: two sides that repair differences during the sync end with equal sets'
   )
 })
 
-test('S1, S2: sets that change during a computation are equal after an undisturbed sync', () => {
+test('S1, S2: sets that change during a computation are equal after an undisturbed sync', async () => {
   const changes = fc.array(fc.tuple(fc.boolean(), fc.nat(2_000), fc.nat(60)), { maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1_500), fc.nat(1_500), changes, (shift, count, meanwhile) => {
       const many = Array.from({ length: 1_500 }, (_, i) => item(i, i % 50, i % 3))
       const [a, b] = [new Side(many.slice(0, count)), new Side(many.slice(shift))]

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TimeBuckets } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './support/cases.ts'
 
 const BUCKET_MS = 10
@@ -15,8 +15,8 @@ const command = fc.record({
   limit: fc.nat(4),
 })
 
-test('L4, L7: time buckets behave like a map from entities to periods', () => {
-  fc.assert(
+test('L4, L7: time buckets behave like a map from entities to periods', async () => {
+  await fc.assert(
     fc.property(fc.array(command, { minLength: 60 }), (commands) => {
       const buckets = new TimeBuckets(BUCKET_MS)
       const model = new Map<EntityId, number>()

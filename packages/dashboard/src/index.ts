@@ -16,9 +16,12 @@ const VENDOR = {
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
   '@rollcall/utils/editors': '/dashboard/editors.js',
   '@rollcall/utils/service-use': '/dashboard/service-use-words.js',
-  '@rollcall/utils/sse': '/dashboard/sse.js',
+  'eventsource-parser': '/dashboard/eventsource-parser.js',
   oauth4webapi: '/dashboard/oauth4webapi.js',
 } as const
+
+/** The modules that the parser of events imports from its own folder. No module of ours may have these names. */
+const PARSER_PARTS = ['errors.js', 'parse.js']
 
 const app = new URL('../dist/app/', import.meta.url)
 const assets = new URL('../assets/', import.meta.url)
@@ -34,7 +37,15 @@ export const loadDashboard = (): {
   const modules = readdirSync(app).filter((name) => name.endsWith('.js'))
   // Only a login needs that library.
   const libraries = Object.values(VENDOR).filter((path) => path !== VENDOR.oauth4webapi)
-  const preloads = [...libraries, ...modules.map((name) => `/dashboard/${name}`)]
+  const parserParts = PARSER_PARTS.map((name) => ({
+    path: `/dashboard/${name}`,
+    text: withoutSourceMap(new URL(name, import.meta.resolve('eventsource-parser'))),
+  }))
+  const preloads = [
+    ...libraries,
+    ...parserParts.map(({ path }) => path),
+    ...modules.map((name) => `/dashboard/${name}`),
+  ]
   const page = readFileSync(new URL('index.html', assets), 'utf8')
     .replace('{}', importMap)
     .replace('<!-- preloads -->', preloads.map((path) => `<link rel="modulepreload" href="${path}">`).join('\n    '))
@@ -47,6 +58,7 @@ export const loadDashboard = (): {
         text: readFileSync(new URL(name, assets), 'utf8'),
       })),
       ...modules.map((name) => ({ path: `/dashboard/${name}`, text: withoutSourceMap(new URL(name, app)) })),
+      ...parserParts,
       ...Object.entries(VENDOR).map(([specifier, path]) => ({
         path,
         text: withoutSourceMap(new URL(import.meta.resolve(specifier))),

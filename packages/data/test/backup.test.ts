@@ -18,7 +18,7 @@ import {
 import { utf8 } from '@rollcall/protocol'
 import { LevelStore } from '@rollcall/store-level'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const HEADER = { nodeId: 'a node', madeAt: '2026-01-01T00:00:00.000Z', software: '0.1.0' }
 const SEED = new Uint8Array(32).fill(7)
@@ -52,17 +52,12 @@ test('a backup round-trips for any chunk size', async () => {
   const table = fc.constantFrom(...(Object.keys(TABLES) as Table[]))
   const pair = fc.tuple(table, fc.uint8Array(), fc.uint8Array())
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(pair),
-      fc.boolean(),
-      fc.integer({ min: 1, max: 50 }),
-      async (pairs, hasKey, chunkBytes) => {
-        const parts = await read(await bytesOf(pairs, hasKey ? SEED : undefined), chunkBytes)
-        const expected: BackupPart[] = [{ kind: 'header', header: HEADER }]
-        if (hasKey) expected.push({ kind: 'key', seed: SEED })
-        assert.deepEqual(parts, [...expected, ...pairs.map((one) => ({ kind: 'pair', pair: one }))])
-      },
-    ),
+    fc.property(fc.array(pair), fc.boolean(), fc.integer({ min: 1, max: 50 }), async (pairs, hasKey, chunkBytes) => {
+      const parts = await read(await bytesOf(pairs, hasKey ? SEED : undefined), chunkBytes)
+      const expected: BackupPart[] = [{ kind: 'header', header: HEADER }]
+      if (hasKey) expected.push({ kind: 'key', seed: SEED })
+      assert.deepEqual(parts, [...expected, ...pairs.map((one) => ({ kind: 'pair', pair: one }))])
+    }),
     cases(50),
   )
 })

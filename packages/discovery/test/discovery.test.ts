@@ -277,7 +277,7 @@ describe('the ARD catalog', () => {
       })
     }
     const identifiers: string[] = []
-    for (let token: string | undefined = ''; token !== undefined; ) {
+    for (let token: string | undefined = ''; token !== undefined;) {
       const page = await (await fetch(`${url}/ard/agents?pageToken=${token}`)).json()
       for (const { identifier } of page.items) identifiers.push(identifier)
       places.delete(agentId(identifiers.length - 1))

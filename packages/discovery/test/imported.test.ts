@@ -53,7 +53,7 @@ test('any part of a name matches, and pages list each server once', async (t) =>
   for (const [at, name] of names.entries()) addEntity(registry, at + 1, { server_json: { ...TIDES, name } })
   assert.deepEqual(namesIn(await json('/v0.1/servers?search=tables')), [names[0], names[2]])
   const paged: string[] = []
-  for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+  for (let cursor: string | undefined = ''; cursor !== undefined;) {
     const page = await json(`/v0.1/servers?limit=1&cursor=${encodeURIComponent(cursor)}`)
     paged.push(...namesIn(page))
     cursor = page.metadata.nextCursor

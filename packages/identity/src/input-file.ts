@@ -1,6 +1,6 @@
 /** Reads files that users provide. Every error names the file. */
 import { closeSync, openSync, readSync } from 'node:fs'
-import { fromSavedUtf8 } from '@rollcall/protocol'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 
 /** Ten times the largest real file: a bundle of certificates, or 1,000 tokens with notes. */
 const FILE_MIB_MAX = 4
@@ -15,7 +15,7 @@ export const readInputFile = (path: string): Buffer => {
   try {
     const chunk = Buffer.alloc(CHUNK_BYTES)
     const parts: Buffer[] = []
-    for (let size = 0; size <= FILE_MIB_MAX * 2 ** 20; ) {
+    for (let size = 0; size <= FILE_MIB_MAX * 2 ** 20;) {
       const length = readSync(file, chunk)
       if (length === 0) return Buffer.concat(parts)
       parts.push(Buffer.from(chunk.subarray(0, length)))
@@ -43,26 +43,15 @@ export const encodingError = (path: string): Error =>
   new Error(`${path} is not UTF-8 text; save it with the encoding UTF-8`)
 
 /**
- * Decodes UTF-8, or UTF-16 as PowerShell writes it. The result has no byte order mark, and its lines end with \n.
- * Returns undefined for other encodings and for a mix of both.
+ * Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it. Lines of the result end with \n. Returns undefined
+ * for anything else.
+ * @param options.fatal false turns invalid bytes into U+FFFD, for formats whose comments may have any encoding.
  */
-export const decodeText = (bytes: Uint8Array): string | undefined => {
-  const text = fromUtf16(bytes) ?? fromSavedUtf8(bytes)
-  return text === undefined || text.includes('\0') ? undefined : withLineFeeds(text)
-}
-
-/** Like `decodeText`, but invalid bytes become U+FFFD. For formats in which comments may have any encoding. */
-export const decodeLossyText = (bytes: Uint8Array): string =>
-  decodeText(bytes) ?? withLineFeeds(new TextDecoder().decode(bytes))
-
-const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
-
-/** Without a byte order mark, the zero byte of the first character shows the order. */
-const fromUtf16 = (bytes: Uint8Array): string | undefined => {
-  const [first, second] = bytes
-  const isLittle = (first === 0xff && second === 0xfe) || second === 0
-  const isBig = (first === 0xfe && second === 0xff) || first === 0
-  if (isLittle === isBig || bytes.length % 2 !== 0) return undefined
-  const units = Buffer.from(bytes)
-  return (isBig ? units.swap16() : units).toString('utf16le').replace(/^\uFEFF/, '')
+export const decodeText = (bytes: Uint8Array, options = { fatal: true }): string | undefined => {
+  try {
+    const text = new TextDecoder(getBOMEncoding(bytes) ?? 'utf-8', options).decode(bytes)
+    return text.includes('\0') ? undefined : text.replace(/\r\n?/g, '\n')
+  } catch {
+    return undefined
+  }
 }

@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test'
 import { formatKeyFile, keyPairOf, parseKeyFile } from '@rollcall/identity'
 import { readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base64, developerKey, entityKey, join, otherKey } from './vectors/ground.ts'
 
 const publicText = base64(entityKey.publicKey)
@@ -80,8 +80,8 @@ describe('a key file in the format of Zynd', () => {
     })
   }
 
-  test('never throws, and errors do not contain the secret', () => {
-    fc.assert(
+  test('never throws, and errors do not contain the secret', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         assert.equal(typeof parseKeyFile(text).ok, 'boolean')
       }),

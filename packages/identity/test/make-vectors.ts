@@ -2,7 +2,7 @@
  * Writes packages/protocol/vectors/*.json: valid and invalid test vectors for implementations of the protocol. The
  * output is reproducible, because seeds are fixed.
  *
- *   node --import tsx --conditions=@rollcall/source packages/identity/test/make-vectors.ts
+ *   node --conditions=@rollcall/source packages/identity/test/make-vectors.ts
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'

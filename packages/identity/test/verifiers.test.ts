@@ -4,7 +4,7 @@ import { describe, test } from 'node:test'
 import { NobleVerifier, nobleSigner, strictEncoding } from '@rollcall/identity'
 import { NativeVerifier, nativeSigner } from '@rollcall/identity/node'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { vectorsFolder } from './make-vectors.ts'
 import { fromHex, join } from './vectors/ground.ts'
 
@@ -77,19 +77,15 @@ const mutation: fc.Arbitrary<(signed: Signed) => Signed> = fc.oneof(
 
 test('I2b: both verifiers agree after any mutation', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.uint8Array({ maxLength: 200 }),
-      fc.array(mutation, { maxLength: 3 }),
-      async (message, steps) => {
-        const honest: Signed = { publicKey: signer.publicKey, message, signature: signer.sign(message) }
-        const altered = steps.reduce((signed, step) => step(signed), honest)
-        const answers = await Promise.all(
-          Object.values(verifiers).map((one) => one.verify(altered.publicKey, altered.message, altered.signature)),
-        )
-        assert.equal(answers[0], answers[1])
-        if (steps.length === 0) assert.equal(answers[0], true)
-      },
-    ),
+    fc.property(fc.uint8Array({ maxLength: 200 }), fc.array(mutation, { maxLength: 3 }), async (message, steps) => {
+      const honest: Signed = { publicKey: signer.publicKey, message, signature: signer.sign(message) }
+      const altered = steps.reduce((signed, step) => step(signed), honest)
+      const answers = await Promise.all(
+        Object.values(verifiers).map((one) => one.verify(altered.publicKey, altered.message, altered.signature)),
+      )
+      assert.equal(answers[0], answers[1])
+      if (steps.length === 0) assert.equal(answers[0], true)
+    }),
     cases(500),
   )
 })

@@ -7,7 +7,7 @@ import { SOCKET_CLOSE_TIMEOUT_MS, SOCKET_FRAME_BYTES_MAX } from './settings.ts'
 const ABNORMAL_CLOSURE = 1006
 
 /**
- * WebSocket of the `ws` package for outgoing connections. Node 20 has no global WebSocket. That of later versions waits
+ * WebSocket of the `ws` package for outgoing connections. The global WebSocket of Node waits
  * for the close frame of a frozen peer without a timeout, which keeps the process alive.
  *
  * Buffers messages until a listener is attached. `ws` emits them as soon as the socket is open, but libp2p attaches its

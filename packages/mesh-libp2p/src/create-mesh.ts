@@ -1,6 +1,5 @@
-import { type Clock, type Log, MESH_PROTOCOLS, type Metrics, type ModuleProtocol, type Random } from '@rollcall/core'
-import './shims.ts'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { type Clock, type Log, MESH_PROTOCOLS, type Metrics, type ModuleProtocol, type Random } from '@rollcall/core'
 import { type NodeId, parseNodeId } from '@rollcall/protocol'
 import { type PeerAddress, parseAddress } from './addresses.ts'
 import { Admission } from './admission.ts'

@@ -1,4 +1,3 @@
-import './shims.ts'
 import type { Connection } from '@libp2p/interface'
 import {
   type AddressProblem,

@@ -20,13 +20,7 @@ export class Child {
   readonly exited: Promise<unknown>
 
   constructor(settings: ChildSettings, environment: Record<string, string> = {}) {
-    const options = [
-      '--import',
-      process.env.ROLLCALL_TEST_LOADER ?? 'tsx',
-      '--conditions=@rollcall/source',
-      PROGRAM,
-      JSON.stringify(settings),
-    ]
+    const options = ['--conditions=@rollcall/source', PROGRAM, JSON.stringify(settings)]
     this.#process = spawn(process.execPath, options, { env: { ...process.env, ...environment } })
     this.exited = once(this.#process, 'exit')
     assert.ok(this.#process.stdout && this.#process.stderr)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import '../src/shims.ts'
 import { type GossipSub, TopicValidatorResult } from '@libp2p/gossipsub'
 import { nodeIdOf } from '@rollcall/protocol'
 import { CountingMetrics } from '@rollcall/testkit'

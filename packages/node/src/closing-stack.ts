@@ -3,30 +3,28 @@ import type { Log } from '@rollcall/core'
 /** Closes resources one by one, in reverse order of opening. Logs a failed close and continues. */
 export class ClosingStack {
   readonly #log: Log
-  #open: { readonly name: string; readonly close: () => void | Promise<void> }[] = []
+  readonly #open = new AsyncDisposableStack()
+  #isClean = true
 
   constructor(log: Log) {
     this.#log = log
   }
 
   push(name: string, close: () => void | Promise<void>): void {
-    this.#open.push({ name, close })
-  }
-
-  /** Closes everything. Returns false if any close failed. Later calls do nothing. */
-  async closeAll(): Promise<boolean> {
-    const open = this.#open
-    this.#open = []
-    let isClean = true
-    for (const { name, close } of open.reverse()) {
+    this.#open.defer(async () => {
       try {
         await close()
         this.#log.debug(`${name} closed`)
       } catch (error) {
-        isClean = false
+        this.#isClean = false
         this.#log.error(`failed to close ${name}`, { error })
       }
-    }
-    return isClean
+    })
+  }
+
+  /** Closes everything, once. Returns false if any close failed. */
+  async closeAll(): Promise<boolean> {
+    await this.#open.disposeAsync()
+    return this.#isClean
   }
 }

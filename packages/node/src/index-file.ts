@@ -31,17 +31,13 @@ export class IndexFile implements SavedIndex {
   }
 
   async *read(sample: Sample): AsyncGenerator<SavedIndexPart> {
-    const file = await openIfPresent(this.#path)
+    await using file = await openIfPresent(this.#path)
     if (file === undefined) return
     const blocks = new BlockReader(file)
     const next = async () => deserialize(await blocks.next())
-    try {
-      // Equal strings can have different bytes here.
-      if (!isDeepStrictEqual(await next(), sample)) return
-      for (let part = await next(); part !== END; part = await next()) yield part
-    } finally {
-      await file.close()
-    }
+    // Equal strings can have different bytes here.
+    if (!isDeepStrictEqual(await next(), sample)) return
+    for (let part = await next(); part !== END; part = await next()) yield part
   }
 
   async write(sample: Sample, parts: Iterable<SavedIndexPart>): Promise<void> {

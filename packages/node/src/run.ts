@@ -78,10 +78,7 @@ interface SignalListener {
 /** Waits for a signal. The second one ends the process. */
 const listenForSignals = (): SignalListener => {
   let first: keyof typeof SIGNALS | undefined
-  let resolve: (signal: keyof typeof SIGNALS) => void
-  const signal = new Promise<keyof typeof SIGNALS>((done) => {
-    resolve = done
-  })
+  const { promise: signal, resolve } = Promise.withResolvers<keyof typeof SIGNALS>()
   const onSignal = (name: keyof typeof SIGNALS): void => {
     if (first !== undefined) process.exit(SIGNALS[name])
     first = name

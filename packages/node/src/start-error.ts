@@ -14,13 +14,7 @@ export class StartError extends Error {
 
 /** Step of the startup that failed. */
 export type Stage =
-  | 'data directory'
-  | 'membership'
-  | 'mesh settings'
-  | 'state'
-  | 'mesh.listen'
-  | 'http.tls_certificate_file'
-  | 'modules'
+  'data directory' | 'membership' | 'mesh settings' | 'state' | 'mesh.listen' | 'http.tls_certificate_file' | 'modules'
 
 /** Creates the error for a failed stage. */
 export const startError = (stage: Stage, error: unknown, config: Config): StartError =>

@@ -7,7 +7,7 @@ import { unwatchFile, watchFile } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import type { Log } from '@rollcall/core'
 import type { TlsCredentials, TlsSource } from '@rollcall/http'
-import { decodeLossyText, readInputFile } from '@rollcall/identity/node'
+import { decodeText, readInputFile } from '@rollcall/identity/node'
 import type { Config } from './config/index.ts'
 
 type Files = Pick<Config['http'], 'tlsCertificateFile' | 'tlsKeyFile'>
@@ -64,12 +64,14 @@ class TlsFiles implements TlsSource {
   }
 }
 
+/** Comments in PEM files may have any encoding. */
+const readPem = (path: string): string => decodeText(readInputFile(path), { fatal: false }) ?? ''
+
 const read = ({ tlsCertificateFile, tlsKeyFile }: Files): Content => {
-  // Comments in PEM files may have any encoding.
-  const cert = decodeLossyText(readInputFile(tlsCertificateFile))
+  const cert = readPem(tlsCertificateFile)
   const spkiFingerprint = parsed(tlsCertificateFile, 'a certificate', () => spkiFingerprintOf(cert))
   if (tlsKeyFile === '') return { spkiFingerprint, credentials: undefined }
-  const credentials = { cert, key: decodeLossyText(readInputFile(tlsKeyFile)) }
+  const credentials = { cert, key: readPem(tlsKeyFile) }
   const key = parsed(tlsKeyFile, 'a private key without a password', () => createPrivateKey(credentials.key))
   if (!new X509Certificate(cert).checkPrivateKey(key))
     throw new Error(`${tlsKeyFile} is not the key of ${tlsCertificateFile}`)

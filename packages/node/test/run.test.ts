@@ -18,7 +18,7 @@ after(() => {
 /** Starts a node as a child process and collects its output. */
 const run = (options: NodeOptions, environment: NodeJS.ProcessEnv = {}) => {
   const entry = fileURLToPath(new URL('./child-run.ts', import.meta.url))
-  const flags = ['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', '--conditions=@rollcall/source']
+  const flags = ['--conditions=@rollcall/source']
   const child = spawn(process.execPath, [...flags, entry, JSON.stringify(options)], {
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -5,7 +5,7 @@ import type { Log } from '@rollcall/core'
 import { NativeVerifier, nativeSigner } from '@rollcall/identity/node'
 import { fromBase16 } from '@rollcall/protocol'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ThreadVerifier } from '../src/signatures/thread-verifier.ts'
 
 interface EdgeVector {
@@ -60,7 +60,7 @@ test('I2b: libsodium and OpenSSL agree after any mutation', async () => {
     return bit % 3 === 0 || from.length === 0 ? from : from.with(at, (from[at] ?? 0) ^ (1 << (bit & 7)))
   })
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...checks, signed('text')), fc.nat(2), mutated, async (check, part, other) => {
+    fc.property(fc.constantFrom(...checks, signed('text')), fc.nat(2), mutated, async (check, part, other) => {
       const altered = check.with(part, other) as unknown as Check
       assert.equal(await verifier.verify(...altered), await openssl.verify(...altered))
     }),

@@ -26,7 +26,11 @@ export const isHandedOver = (url: URL, { proxy, isAllowed }: Way): boolean =>
 /** @param isToProxy the connection ends at the proxy. */
 export const connectorOf = (undici: typeof Undici, way: Way, isToProxy: boolean): Undici.buildConnector.connector => {
   const { proxy, ca } = way
-  const direct = undici.buildConnector(isToProxy ? {} : { lookup: lookupOf(way), ...(ca && { ca }) })
+  // Requests for a proxy have the form of HTTP/1.1, and `send` knows only from its errors whether a request may have arrived.
+  const direct = undici.buildConnector({
+    allowH2: false,
+    ...(!isToProxy && { lookup: lookupOf(way), ...(ca && { ca }) }),
+  })
   const open = (options: Options): Promise<Socket> =>
     new Promise((resolve, reject) => direct(options, (error, socket) => (error ? reject(error) : resolve(socket))))
   const connect = async (options: Options): Promise<Socket> => {
@@ -58,7 +62,7 @@ const targetOf = async ({ hostname, port, protocol }: Options, way: Way): Promis
 export const openTunnel = async (proxy: ProxyChoice, target: string, signal?: AbortSignal): Promise<Socket> => {
   const { Client } = await loadUndici()
   signal?.throwIfAborted()
-  const client = new Client(proxy.origin, { connectTimeout: TUNNEL_MS, headersTimeout: TUNNEL_MS })
+  const client = new Client(proxy.origin, { allowH2: false, connectTimeout: TUNNEL_MS, headersTimeout: TUNNEL_MS })
   const abort = (): void => void client.destroy(signal?.reason)
   signal?.addEventListener('abort', abort)
   const { socket, statusCode } = await client

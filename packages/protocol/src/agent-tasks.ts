@@ -25,13 +25,7 @@ export const AGENT_TOOL = {
 } as const
 
 export type TaskState =
-  | 'working'
-  | 'input_required'
-  | 'auth_required'
-  | 'completed'
-  | 'failed'
-  | 'rejected'
-  | 'canceled'
+  'working' | 'input_required' | 'auth_required' | 'completed' | 'failed' | 'rejected' | 'canceled'
 
 export const isOpenTask = (state: TaskState): boolean => state === 'working' || state.endsWith('_required')
 

@@ -1,6 +1,7 @@
 /**
  * Reads and changes parts of a JSON text, and leaves the rest as it was written. Parsing and writing it again would round
- * 1311768467463790321 to …790300. All functions expect valid JSON, so call `JSON.parse` on the text first.
+ * 1311768467463790321 to …790300. A reviver could keep the digits, but it makes `JSON.parse` several times slower, and large
+ * results pass through here. All functions expect valid JSON, so call `JSON.parse` on the text first.
  */
 
 /** A name, and the JSON text of its value. */
@@ -69,7 +70,7 @@ export const withTextAt = (text: string, [step, ...rest]: readonly string[], val
 /** Changes the strings of a text, but not the names of its members. `change` also gets the latest of those names. */
 export const withStrings = (text: string, change: (value: string, name: string) => string): string => {
   let [changed, done, name] = ['', 0, '']
-  for (let start = text.indexOf('"'); start >= 0; ) {
+  for (let start = text.indexOf('"'); start >= 0;) {
     const end = endOfString(text, start)
     const next = text.indexOf('"', end)
     const value: string = JSON.parse(text.slice(start, end))

@@ -1,4 +1,7 @@
-/** Chooses the proxy for a URL from HTTP_PROXY, HTTPS_PROXY and NO_PROXY. */
+/**
+ * Chooses the proxy for a URL from HTTP_PROXY, HTTPS_PROXY and NO_PROXY. `proxy-from-env` does not understand a network such as
+ * 10.0.0.0/8 in NO_PROXY, and sends requests for loopback to the proxy.
+ */
 import { type IpAddress, parseIp } from './address.ts'
 import { base64, utf8 } from './text.ts'
 import { parseHttpUrl } from './url.ts'

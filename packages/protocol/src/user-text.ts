@@ -1,4 +1,5 @@
 /** Cuts, compares and prints text that people wrote. */
+import leven from 'leven'
 
 const ASCII = /^[ -~]*$/
 /** JSON can express half a character, and then strict parsers reject the whole document. */
@@ -56,24 +57,10 @@ export const nearestName = (text: string, names: Iterable<string>): string | und
   let editsMax = Math.max(wanted.length < 4 ? 1 : 2, Math.floor(wanted.length / 4))
   for (const name of names) {
     if (Math.abs(name.length - wanted.length) > editsMax) continue
-    const edits = editDistance(wanted, name.toLowerCase())
+    const edits = leven(wanted, name.toLowerCase())
     if (edits > editsMax) continue
     nearest = name
     editsMax = edits - 1
   }
   return nearest
-}
-
-/** Levenshtein distance, computed row by row. */
-const editDistance = (a: string, b: string): number => {
-  let row = Array.from({ length: b.length + 1 }, (_, at) => at)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1))
-    }
-    row = next
-  }
-  return row[b.length] ?? 0
 }

@@ -15,7 +15,7 @@ import {
   type Result,
   readBeat,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { codeOf, entity, holds, id, nativeBeat, node, other, otherId, otherNode, timeMs, unwrap } from './kit.ts'
 
@@ -127,8 +127,8 @@ describe("L10: Zynd's two forms are accepted", () => {
     }
   })
 
-  test('any text parses to a beat or a failure', () => {
-    fc.assert(
+  test('any text parses to a beat or a failure', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         assert.equal(typeof parseZyndFrame(text).ok, 'boolean')
         assert.equal(typeof parseDocumentedFrame(text).ok, 'boolean')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { canonicalJson, isWellFormedJson, type Json, LIMITS, parseJsonObject } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { readVectors } from './kit.ts'
 
@@ -31,8 +31,8 @@ describe('canonical JSON', () => {
     assert.equal(canonicalJson(JSON.parse('{"__proto__":1,"a":2}')), '{"__proto__":1,"a":2}')
   })
 
-  test('parses to the same value and has only one form', () => {
-    fc.assert(
+  test('parses to the same value and has only one form', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         const text = canonicalJson(value)
         assert.deepEqual(JSON.parse(text), JSON.parse(JSON.stringify(value)))
@@ -42,8 +42,8 @@ describe('canonical JSON', () => {
     )
   })
 
-  test('the insertion order of members does not matter', () => {
-    fc.assert(
+  test('the insertion order of members does not matter', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.integer()), (value) => {
         const reversed = Object.fromEntries(Object.entries(value).reverse())
         assert.equal(canonicalJson(reversed), canonicalJson(value))
@@ -66,11 +66,11 @@ describe('a lone surrogate', () => {
 })
 
 describe('parseJsonObject', () => {
-  test('returns an object or undefined and never throws', () => {
+  test('returns an object or undefined and never throws', async () => {
     for (const text of ['', '[]', '1', '"a"', 'null', '{', '\ufeff{}', '{"a":1}x', "{'a':1}"]) {
       assert.equal(parseJsonObject(text), undefined)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         assert.ok(['object', 'undefined'].includes(typeof parseJsonObject(text)))
       }),

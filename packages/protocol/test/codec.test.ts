@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decodeWith, type Encodable, encode, type Reader, type Result, utf8 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { codeOf, failureOf, fromHex, hex, node, readAny, unwrap } from './kit.ts'
 
@@ -46,19 +46,19 @@ describe('G2: one value has one encoding', () => {
     test(`RFC 8949: ${JSON.stringify(value)} is ${expected}`, () => assert.equal(hex(encode(value)), expected))
   }
 
-  test('decoding returns the encoded value', () => {
-    fc.assert(
+  test('decoding returns the encoded value', async () => {
+    await fc.assert(
       fc.property(encodable, (value) => assert.deepEqual(unwrap(decodeOne(value)), [value])),
       cases(100),
     )
   })
 
-  test('only the encoding of a value decodes to it', () => {
+  test('only the encoding of a value decodes to it', async () => {
     const nearly = fc.tuple(encodable, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
       const bytes = encode([[value]])
       return bytes.with(at % bytes.length, byte)
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(nearly, fc.uint8Array()), (bytes) => {
         const result = decodeAny(bytes)
         if (result.ok) assert.equal(hex(encode([result.value])), hex(bytes))
@@ -113,8 +113,8 @@ describe('malformed input is rejected without a throw', () => {
 
   test('unlimited nesting', () => rejected('81'.repeat(200_000)))
 
-  test('random bytes', () => {
-    fc.assert(
+  test('random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => assert.ok('ok' in decodeAny(bytes))),
       cases(100),
     )

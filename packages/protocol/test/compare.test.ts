@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { compareBytes, compareText, equalBytes, signedBytes, utf8 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { hex } from './kit.ts'
 
-test('compareBytes orders bytes like their hexadecimal text', () => {
-  fc.assert(
+test('compareBytes orders bytes like their hexadecimal text', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
       assert.equal(Math.sign(compareBytes(a, b)), compareText(hex(a), hex(b)))
       assert.equal(equalBytes(a, b), hex(a) === hex(b))
@@ -22,9 +22,9 @@ test('G2: signed bytes contain the domain and each part, preceded by their lengt
   )
 })
 
-test('G2: different lists of parts have different signed bytes', () => {
+test('G2: different lists of parts have different signed bytes', async () => {
   const parts = fc.array(fc.string({ unit: fc.constantFrom('', 'a', '\0', '\u0001') }), { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(parts, parts, (a, b) => {
       const same = hex(signedBytes('rollcall/beat/1', ...a)) === hex(signedBytes('rollcall/beat/1', ...b))
       assert.equal(same, JSON.stringify(a) === JSON.stringify(b))

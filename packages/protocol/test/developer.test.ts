@@ -35,7 +35,7 @@ import {
   tombstoneChecks,
   utf8,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import {
   allHold,
@@ -103,14 +103,14 @@ describe('names and full names', () => {
     }
   })
 
-  test('parseFqan accepts all spellings of a full name and never throws', () => {
+  test('parseFqan accepts all spellings of a full name and never throws', async () => {
     const named = { handle: 'alice', name: 'stocks' }
     assert.deepEqual(parseFqan('zns01.zynd.ai/alice/stocks'), { host: 'zns01.zynd.ai', ...named, version: '' })
     assert.deepEqual(parseFqan('zns://host/alice/stocks@1.2.0#quotes'), { host: 'host', ...named, version: '1.2.0' })
     for (const text of ['alice/stocks', '@alice/stocks', 'stocks.alice.zynd', 'agdns://alice/stocks']) {
       assert.deepEqual(parseFqan(text), { host: '', ...named, version: '' }, text)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const fqan = parseFqan(text)
         assert.ok(fqan === undefined || nameProblem(fqan.name) === undefined)
@@ -251,9 +251,9 @@ describe('a developer record', () => {
     assert.deepEqual(record.handle, { text: 'bob', claimMs: timeMs + 51 })
   })
 
-  test('parses from any bytes without a throw', () => {
+  test('parses from any bytes without a throw', async () => {
     const { bytes } = unwrap(recordOf(register()))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(255), (at, value) => {
         const damaged = Uint8Array.from(bytes)
         damaged[at] = value

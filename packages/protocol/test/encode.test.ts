@@ -16,6 +16,24 @@ test('values are encoded as a general library of CBOR does it', () => {
     assert.equal(Buffer.compare(encode(value), ofLibrary(value)), 0, String(value).slice(0, 40))
 })
 
+test('the numbers that the library encodes keep their bytes in each of its versions', () => {
+  const expected = [
+    [-1, '20'],
+    [-25, '3818'],
+    [-(2 ** 32) - 1, '3b0000000100000000'],
+    [1.5, 'f93e00'],
+    [100_000.5, 'fa47c35040'],
+    [0.1, 'fb3fb999999999999a'],
+    [2 ** 53, 'fa5a000000'],
+    [Number.POSITIVE_INFINITY, 'f97c00'],
+    [Number.NaN, 'f97e00'],
+  ]
+  assert.deepEqual(
+    expected.map(([value]) => [value, encode(value).toHex()]),
+    expected,
+  )
+})
+
 test('a message keeps its bytes when the next one is encoded', () => {
   const first = encode(['first'])
   encode(['other'])

@@ -16,7 +16,7 @@ import {
   parseZyndFrame,
   utf8,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import {
   codeOf,
@@ -64,9 +64,9 @@ describe('an encoded entry', () => {
       assert.deepEqual([decoded.kind, decoded.id, encodeDelta(decoded)], [delta.kind, delta.id, bytes])
     })
 
-    test(`is rejected or different after any change: ${name}`, () => {
+    test(`is rejected or different after any change: ${name}`, async () => {
       const bytes = encodeDelta(delta)
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(), fc.nat(255), (at, byte) => {
           const altered = bytes.with(at % bytes.length, byte)
           const result = decodeDelta(altered)
@@ -119,8 +119,8 @@ describe('an encoded entry', () => {
     assert.equal(codeOf(decodeDelta(new Uint8Array(400_000))), 'payload_too_large')
   })
 
-  test('parses from random bytes without a throw', () => {
-    fc.assert(
+  test('parses from random bytes without a throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => assert.equal(decodeDelta(bytes).ok, false)),
       cases(100),
     )

@@ -17,7 +17,7 @@ import {
   type Report,
   recordWith,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { codeOf, entity, hex, id, node, recordOf, registration, timeMs, unwrap, update } from './kit.ts'
 
@@ -39,7 +39,7 @@ test('V1: a record carries the latest update of a field that this version does n
   assert.ok(!carriesUnknownFields(known))
 })
 
-test('V1, M8: unknown fields are bounded, and the order of merges does not change which ones stay', () => {
+test('V1, M8: unknown fields are bounded, and the order of merges does not change which ones stay', async () => {
   const names = Array.from({ length: 2 * LIMITS.unknownFieldsMax }, (_, i) => `later_${i}`)
   const bodies = fc.array(fc.subarray(names, { minLength: 1, maxLength: 4 }), { minLength: 20, maxLength: 30 })
   const merged = (operations: readonly Operation[]) =>
@@ -50,7 +50,7 @@ test('V1, M8: unknown fields are bounded, and the order of merges does not chang
     assert.ok(operationsOf(forward).length <= 1 + LIMITS.unknownFieldsMax)
     assert.equal(hex(merged(updates.toReversed()).bytes), hex(forward.bytes))
   })
-  fc.assert(property, cases(10))
+  await fc.assert(property, cases(10))
 })
 
 test('V2: a record of a peer may exceed the limits that this version applies to clients', () => {

@@ -23,7 +23,7 @@ import {
   unpackEntryId,
   utf8,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { fromHex, hex, readVectors } from './kit.ts'
 
@@ -75,8 +75,8 @@ describe('I1: ids are derived from keys', () => {
 })
 
 describe('I1a: node ids', () => {
-  test('have 52 characters and contain the key', () => {
-    fc.assert(
+  test('have 52 characters and contain the key', async () => {
+    await fc.assert(
       fc.property(keys, (publicKey) => {
         const id = nodeIdOf(publicKey)
         assert.equal(id.length, 52)
@@ -100,10 +100,10 @@ describe('I1a: node ids', () => {
     test(`${JSON.stringify(text)} is not a node id`, () => assert.equal(parseNodeId(text), undefined))
   }
 
-  test('are unique per key', () => {
+  test('are unique per key', async () => {
     const alphabet = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
     const tails = fc.array(fc.constantFrom(...alphabet), { minLength: 44, maxLength: 44 })
-    fc.assert(
+    await fc.assert(
       fc.property(tails, (tail) => {
         const id = parseNodeId(`12D3KooW${tail.join('')}`)
         if (id !== undefined) assert.equal(nodeIdOf(nodePublicKey(id)), id)
@@ -122,8 +122,8 @@ describe('I2: keys and signatures as text', () => {
     test(`${JSON.stringify(text)} is not a key`, () => assert.equal(parseKey(text), undefined))
   }
 
-  test('formatted keys and signatures parse only with their own length', () => {
-    fc.assert(
+  test('formatted keys and signatures parse only with their own length', async () => {
+    await fc.assert(
       fc.property(keys, fc.uint8Array({ minLength: 64, maxLength: 64 }), (key, signature) => {
         assert.equal(hex(parseKey(formatKey(key)) ?? new Uint8Array()), hex(key))
         assert.equal(hex(parseSignature(formatSignature(signature)) ?? new Uint8Array()), hex(signature))
@@ -134,8 +134,8 @@ describe('I2: keys and signatures as text', () => {
     )
   })
 
-  test('each key has exactly one text form', () => {
-    fc.assert(
+  test('each key has exactly one text form', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary-ascii', maxLength: 60 }), (tail) => {
         const key = parseKey(`ed25519:${tail}`)
         if (key !== undefined) assert.equal(formatKey(key), `ed25519:${tail}`)
@@ -155,8 +155,8 @@ describe('packed entity ids', () => {
     }
   })
 
-  test('are unique per id', () => {
-    fc.assert(
+  test('are unique per id', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 18 }), (bytes) => {
         const id = unpackEntryId(bytes)
         if (id !== undefined) assert.deepEqual(packEntryId(id), bytes)
@@ -168,8 +168,8 @@ describe('packed entity ids', () => {
   })
 })
 
-test('base64 of any length is that of other programs, and can be decoded', () => {
-  fc.assert(
+test('base64 of any length is that of other programs, and can be decoded', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       assert.equal(base64(bytes), Buffer.from(bytes).toString('base64'))
       assert.deepEqual(fromBase64(base64(bytes)), bytes)
@@ -178,8 +178,8 @@ test('base64 of any length is that of other programs, and can be decoded', () =>
   )
 })
 
-test('base64 is decoded only if encoding its bytes gives the same text', () => {
-  fc.assert(
+test('base64 is decoded only if encoding its bytes gives the same text', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'AAQgw/+9==-é '), maxLength: 8 }), (text) => {
       const bytes = Buffer.from(text, 'base64')
       assert.deepEqual(fromBase64(text), bytes.toString('base64') === text ? new Uint8Array(bytes) : undefined)

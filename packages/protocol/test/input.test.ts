@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   cutText,
   foldText,
@@ -126,7 +126,7 @@ test('durations have units', () => {
   for (const text of ['', '-1s', '5x', '1h30', 's']) assert.match(String(read(text)), /not a duration/, text)
 })
 
-test('an error in JSON has a position, and exactly the texts that JSON.parse rejects have one', () => {
+test('an error in JSON has a position, and exactly the texts that JSON.parse rejects have one', async () => {
   assert.equal(jsonProblem('{\r\n "a": [1],\r\n}'), 'line 2, column 10: a comma before } is not allowed')
   assert.equal(jsonProblem('{"a":"C:\\dir"}'), 'line 1, column 9: a backslash must be written as \\\\')
   const parses = (text: string): boolean => {
@@ -137,7 +137,7 @@ test('an error in JSON has a position, and exactly the texts that JSON.parse rej
     }
   }
   const edits = fc.tuple(fc.json(), fc.nat(30), fc.constantFrom('', ...'{}[],:"\\ 0-e'), fc.nat(1))
-  fc.assert(
+  await fc.assert(
     fc.property(edits, ([json, at, char, removed]) => {
       const text = json.slice(0, at) + char + json.slice(at + removed)
       return (jsonProblem(text) === undefined) === parses(text)

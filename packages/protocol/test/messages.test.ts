@@ -20,7 +20,7 @@ import {
   signAuditHead,
   type Transitions,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import {
   codeOf,
@@ -86,7 +86,7 @@ describe('G2: signed envelopes', () => {
     assert.ok(!altered({ signature: new Uint8Array(64) }))
   })
 
-  test('G3: are malformed if they cannot be decoded, and not decoded above the size limit', () => {
+  test('G3: are malformed if they cannot be decoded, and not decoded above the size limit', async () => {
     const { origin, type, signature, certificate } = opened
     for (const layout of [
       [id, type, payload, signature, certificate],
@@ -99,7 +99,7 @@ describe('G2: signed envelopes', () => {
       assert.equal(codeOf(openEnvelope(encode(layout))), 'malformed')
     }
     assert.equal(codeOf(openEnvelope(new Uint8Array(LIMITS.gossipBytesMax + 1))), 'payload_too_large')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => assert.equal(openEnvelope(bytes).ok, false)),
       cases(100),
     )
@@ -141,9 +141,9 @@ describe('G1a: transitions messages', () => {
     assert.equal(codeOf(decodeTransitions(bytes, node)), 'malformed')
   })
 
-  test('parse from any bytes without a throw', () => {
+  test('parse from any bytes without a throw', async () => {
     const bytes = encodeTransitions({ ...message, deltas: [record] }, node)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
         assert.equal(typeof decodeTransitions(bytes.with(at % bytes.length, byte), node).ok, 'boolean')
       }),
@@ -175,9 +175,9 @@ describe('S3: status messages', () => {
     assert.equal(codeOf(decodeStatus(new Uint8Array(LIMITS.statusBytesMax + 1))), 'payload_too_large')
   })
 
-  test('parse from any bytes without a throw', () => {
+  test('parse from any bytes without a throw', async () => {
     const bytes = encodeStatus(status)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
         const altered = bytes.with(at % bytes.length, byte)
         const result = decodeStatus(altered)

@@ -13,7 +13,7 @@ import {
   profileProblem,
   readUpdate,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { codeOf, developer, failureOf, proof, proofBody, registrationBody, unwrap } from './kit.ts'
 
@@ -193,7 +193,7 @@ describe('an update of a profile', () => {
     }
   })
 
-  test('returns a profile or a failure for any JSON object', () => {
+  test('returns a profile or a failure for any JSON object', async () => {
     const names = fc.constantFrom(
       'name',
       'entity_url',
@@ -205,7 +205,7 @@ describe('an update of a profile', () => {
       'x',
     )
     const bodies = fc.dictionary(names, fc.jsonValue()) as fc.Arbitrary<Record<string, Json>>
-    fc.assert(
+    await fc.assert(
       fc.property(bodies, (body) => {
         assert.equal(typeof parseProfile(body).ok, 'boolean')
         assert.equal(typeof overlayProfile(base, body).ok, 'boolean')

@@ -21,7 +21,7 @@ import {
   registrationSignature,
   restoreRecord,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import {
   allHold,
@@ -213,9 +213,9 @@ describe('a record is rejected', () => {
     assert.equal(code(zyndRegistered(), { ...zyndUpdate({}), text }), 'malformed')
   })
 
-  test('without a throw for any other bytes', () => {
+  test('without a throw for any other bytes', async () => {
     const { bytes } = recordOf(registration(), update({ summary: 's' }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
         const altered = bytes.with(at % bytes.length, byte)
         const result = parseRecord(altered)
@@ -226,7 +226,7 @@ describe('a record is rejected', () => {
       }),
       cases(200),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), (random) => assert.equal(parseRecord(random).ok, false)),
       cases(100),
     )
@@ -251,7 +251,7 @@ describe('M2: merged updates', () => {
     assert.deepEqual(withAll(record, update({})), [first])
   })
 
-  test('result in the profile of all operations, and always fit into one record', () => {
+  test('result in the profile of all operations, and always fit into one record', async () => {
     const long = 'x'.repeat(7_000)
     const fields = ['name', 'category', 'summary', 'version', 'entity_name', 'entity_url', 'openapi_url'] as const
     const value = (field: string, i: number): JsonObject => ({
@@ -260,7 +260,7 @@ describe('M2: merged updates', () => {
     const changes = fc.array(fc.tuple(fc.uniqueArray(fc.constantFrom(...fields), { minLength: 1 }), fc.nat(30)), {
       maxLength: 20,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (all) => {
         const updates = all.map(([set, at], i) =>
           update({ long, ...Object.assign({}, ...set.map((field) => value(field, i))) }, 1 + at),

@@ -12,7 +12,7 @@ import {
   PROTOCOL_VERSION_MIN,
   parseClientFrame,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import { codeOf, entity, failureOf, holds, id, nativeBeat, node, otherId, timeMs, unwrap } from './kit.ts'
 
@@ -107,11 +107,11 @@ describe('L10: heartbeats of a session', () => {
   })
 })
 
-test('unknown frame types are malformed, and no text causes a throw', () => {
+test('unknown frame types are malformed, and no text causes a throw', async () => {
   for (const frame of [{}, { type: 'ack' }, { type: 'toString' }, { type: 1 }, [], 'hello', null]) {
     assert.equal(codeOf(parse(frame)), 'malformed')
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
       assert.equal(typeof parseClientFrame(text).ok, 'boolean')
     }),

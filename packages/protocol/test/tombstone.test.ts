@@ -12,7 +12,7 @@ import {
   tombstoneChecks,
   tombstoneFields,
 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from './cases.ts'
 import {
   allHold,
@@ -131,9 +131,9 @@ describe('a tombstone is rejected', () => {
     assert.equal(code({ operation: deregistration({ pad: 'x'.repeat(513 - bare) }) }), 'payload_too_large')
   })
 
-  test('without a throw for any other bytes', () => {
+  test('without a throw for any other bytes', async () => {
     const { bytes } = tombstone({ operation: deregistration({}, 'developer'), registration: owned })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(255), (at, byte) => {
         const altered = bytes.with(at % bytes.length, byte)
         const result = parseTombstone(altered)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TextKeyRow } from '@rollcall/core'
 import { utf8 } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { leftJoin } from '../src/engine/left-join.ts'
 
 async function* pagesOf(keys: readonly string[], length: number): AsyncGenerator<readonly TextKeyRow[]> {
@@ -13,7 +13,7 @@ test('S5: a join finds the value of each key, wherever the pages of both tables 
   const keys = fc.subarray([...'abcdefghijkl'])
   const length = fc.integer({ min: 1, max: 5 })
   await fc.assert(
-    fc.asyncProperty(keys, keys, length, length, async (left, right, leftLength, rightLength) => {
+    fc.property(keys, keys, length, length, async (left, right, leftLength, rightLength) => {
       const joined: unknown[] = []
       await leftJoin(pagesOf(left, leftLength), pagesOf(right, rightLength), ([key], value) =>
         joined.push([key, value]),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BloomFilter } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 function* numbered(prefix: string, count: number): Generator<string> {
   for (let i = 0; i < count; i += 1) yield `${prefix}${i.toString(36)}`
@@ -46,8 +46,8 @@ test('F2: hashes above 2^31, where signed arithmetic would go wrong, lose no ter
   for (const rate of [0.5, 0.01, 0.000001]) assertNoneMissing(filterOf(terms, rate), terms)
 })
 
-test('F2: any term is found', () => {
-  fc.assert(
+test('F2: any term is found', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: 'binary' })), (terms) => assertNoneMissing(filterOf(terms), terms)),
     cases(100),
   )

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SearchIndex } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { documentOf, idOf, queryOf } from './documents.ts'
 
 const indexOfTen = (): SearchIndex => {
@@ -30,11 +30,11 @@ test('F1: a cursor of another text, of other skills, or of nobody is rejected', 
   }
 })
 
-test('F1: no cursor makes search throw', () => {
+test('F1: no cursor makes search throw', async () => {
   const index = indexOfTen()
   const cursor = index.search(queryOf({ text: 'agent', limit: 1 })).nextCursor ?? ''
   const damaged = fc.tuple(fc.nat({ max: cursor.length }), fc.string({ maxLength: 3 }))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

@@ -1,6 +1,6 @@
 import { type EntityId, type EntityType, parseEntityId, type ServiceId } from '@rollcall/protocol'
 import type { SearchDocument, SearchIndex, SearchQuery } from '@rollcall/search'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { eachDocumentToken } from '../src/text/tokenizer.ts'
 
 /** A well-formed id that sorts by `n`; ids of one type share their first digits, so that ties of prefixes occur. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { VectorColumn } from '../src/meaning/vector-column.ts'
 import { type Kernel, newKernel } from '../src/storage/kernel.ts'
 
@@ -25,9 +25,9 @@ const kernelWith = (vectors: readonly Int8Array[]): { readonly kernel: Kernel; r
   return { kernel, column }
 }
 
-test('finds the vectors within a distance, and their similarities', () => {
+test('finds the vectors within a distance, and their similarities', async () => {
   const vectors = fc.array(vector, { minLength: 1, maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(vectors, vector, fc.integer({ min: 40, max: DIMENSIONS }), (own, asked, distance) => {
       const { kernel, column } = kernelWith(own)
       const near = [...own.keys()].filter((slot) => differing(own[slot] as Int8Array, asked) <= distance)
@@ -103,7 +103,7 @@ test('sums the words of each slot, and finds the best sums that pass the filter'
   assert.equal(kernel.run.findMatches(0, sums.length, -1, 0, 0), 0)
 })
 
-test('finds the matches beyond a distance whose sum and standing are large enough', () => {
+test('finds the matches beyond a distance whose sum and standing are large enough', async () => {
   const standingMax = 16
   const slot = fc.record({
     sum: fc.oneof(fc.constant(0), fc.nat(1_000)),
@@ -114,7 +114,7 @@ test('finds the matches beyond a distance whose sum and standing are large enoug
   const { kernel, column } = kernelWith([])
   const differingIn = (distance: number): Int8Array =>
     Int8Array.from({ length: DIMENSIONS }, (_, i) => (i < distance ? -1 : 1))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(slot, { minLength: 1, maxLength: 60 }),
       fc.integer({ min: -1, max: DIMENSIONS }),
@@ -146,7 +146,7 @@ test('finds the matches beyond a distance whose sum and standing are large enoug
   )
 })
 
-test('adds a word in some of the fields, whether its slots follow each other or not', () => {
+test('adds a word in some of the fields, whether its slots follow each other or not', async () => {
   const posting = fc.record({
     slot: fc.nat(60),
     impact: fc.integer({ min: 1, max: 2047 }),
@@ -154,7 +154,7 @@ test('adds a word in some of the fields, whether its slots follow each other or 
   })
   const postings = fc.uniqueArray(posting, { selector: ({ slot }) => slot, maxLength: 60 })
   const { kernel } = kernelWith([])
-  fc.assert(
+  await fc.assert(
     fc.property(
       postings,
       fc.integer({ min: 1, max: 1_000 }),

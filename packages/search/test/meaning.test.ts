@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { type EntityId, utf8 } from '@rollcall/protocol'
 import { SearchIndex, type SearchQuery } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DIMENSIONS, EQUAL, WordVectors } from '../src/meaning/word-vectors.ts'
 import { COMPARED, distanceOf } from '../src/ranking/relevance.ts'
 import { documentOf, idOf, queryOf, serviceIdOf } from './documents.ts'
@@ -85,10 +85,10 @@ test('F1: one who holds the word comes before one who means it', () => {
   )
 })
 
-test('F1: cursors visit each match once, by words and by meaning, while others come', () => {
+test('F1: cursors visit each match once, by words and by meaning, while others come', async () => {
   const all = TOPICS.flat()
   const documents = fc.array(fc.array(fc.constantFrom(...all), { minLength: 1, maxLength: 4 }), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(documents, documents, fc.constantFrom(...all), (first, later, text) => {
       const index = new SearchIndex(table)
       for (const [n, words] of first.entries()) index.put(documentOf(n, { name: 'x', summary: words.join(' ') }))

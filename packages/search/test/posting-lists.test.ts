@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CellPool } from '../src/storage/cell-pool.ts'
 import { PostingLists, payloadOf, slotOf } from '../src/storage/posting-lists.ts'
 import { TermTable } from '../src/storage/term-table.ts'
@@ -16,8 +16,8 @@ const list = fc.integer({ min: 0, max: LISTS - 1 })
 const read = (postings: Uint32Array | undefined): [number, number][] =>
   Array.from(postings ?? [], (it) => [slotOf(it), payloadOf(it)])
 
-test('F1: postings are the slots put and not removed, in order, with the last payload', () => {
-  fc.assert(
+test('F1: postings are the slots put and not removed, in order, with the last payload', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(list, change), { maxLength: 300 }), (changes) => {
       const vocabulary = new Vocabulary()
       const table = new TermTable(vocabulary)

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SavedPart, SearchIndex } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { answerOf, changes, documentOf, queries, queryOf, stateAfter } from './documents.ts'
 
 /** Copies each part as a file would. */
 const savedParts = (index: SearchIndex): SavedPart[] => [...index.save()].map((part) => structuredClone(part))
 
-test('F1: a restored index answers like one that was built from the same documents', () => {
-  fc.assert(
+test('F1: a restored index answers like one that was built from the same documents', async () => {
+  await fc.assert(
     fc.property(changes, fc.array(queries, { minLength: 1, maxLength: 5 }), fc.nat(9), (history, asked, lost) => {
       const index = new SearchIndex()
       const documents = new Map(stateAfter(history).map((document) => [document.id, document]))

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { isSelected, parseEntityId } from '@rollcall/protocol'
 import { fold, type SearchDocument, SearchIndex } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stem } from '../src/text/stem.ts'
 import { queryTokens } from '../src/text/tokenizer.ts'
 import { answerOf, type Change, changes, documentTokens, queries, queryOf, stateAfter } from './documents.ts'
@@ -18,12 +18,12 @@ const indexAfter = (history: readonly Change[]): SearchIndex => {
   return index
 }
 
-test('F1: the same documents give the same result, whatever the history', () => {
-  fc.assert(
+test('F1: the same documents give the same result, whatever the history', async () => {
+  await fc.assert(
     fc.property(
       changes,
       fc.array(queries, { minLength: 1, maxLength: 5 }),
-      fc.infiniteStream(fc.nat()),
+      fc.iterator(fc.nat()),
       (history, asked, random) => {
         const index = indexAfter(history)
         const shuffled = stateAfter(history)
@@ -42,8 +42,8 @@ test('F1: the same documents give the same result, whatever the history', () => 
 const words = (texts: readonly string[]): string[] => texts.flatMap(documentTokens).map(stem)
 const label = (text: string): string => fold(text).trim()
 
-test('F1: search finds the documents that hold a word and pass the filters, and no others', () => {
-  fc.assert(
+test('F1: search finds the documents that hold a word and pass the filters, and no others', async () => {
+  await fc.assert(
     fc.property(changes, queries, (history, { cursor: _, ...query }) => {
       fc.pre(query.text !== '' && !query.text.includes('/') && parseEntityId(query.text) === undefined)
       const asked = queryTokens(query.text).map(stem)
@@ -71,8 +71,8 @@ test('F1: search finds the documents that hold a word and pass the filters, and 
   )
 })
 
-test('F4: each change is seen by the next search', () => {
-  fc.assert(
+test('F4: each change is seen by the next search', async () => {
+  await fc.assert(
     fc.property(changes, (history) => {
       const index = new SearchIndex()
       for (const [i, change] of history.entries()) {
@@ -88,8 +88,8 @@ test('F4: each change is seen by the next search', () => {
   )
 })
 
-test('F1: following cursors visits every match once, in the order of one long page', () => {
-  fc.assert(
+test('F1: following cursors visits every match once, in the order of one long page', async () => {
+  await fc.assert(
     fc.property(changes, queries, fc.integer({ min: 1, max: 4 }), fc.boolean(), (history, asked, limit, isGrouped) => {
       const query = isGrouped ? { ...asked, group: 'service' as const } : asked
       const index = indexAfter(history)
@@ -114,8 +114,8 @@ test('F1: following cursors visits every match once, in the order of one long pa
   )
 })
 
-test('F1: a reader who follows cursors misses and repeats nothing while other documents come and go', () => {
-  fc.assert(
+test('F1: a reader who follows cursors misses and repeats nothing while other documents come and go', async () => {
+  await fc.assert(
     fc.property(changes, changes, queries, fc.integer({ min: 1, max: 3 }), (history, meanwhile, query, limit) => {
       // A full name is a lookup if a document has it, and a text search otherwise.
       fc.pre(!query.text.includes('/'))

@@ -16,7 +16,7 @@ const numbers = (hits: readonly SearchHit[]): number[] => hits.map(({ id }) => N
 /** Follows all cursors. `between` runs after each page. */
 const pages = (index: SearchIndex, query: Partial<SearchQuery>, between = (): void => undefined): SearchHit[] => {
   const hits: SearchHit[] = []
-  for (let page = index.search(queryOf(query)); ; ) {
+  for (let page = index.search(queryOf(query)); ;) {
     assert.equal(page.problem, undefined)
     hits.push(...page.hits)
     between()

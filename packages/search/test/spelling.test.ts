@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { COMPARED_CHARS_MAX, mistakesFrom } from '../src/text/spelling.ts'
 
 /** The definition: the least of what each last step costs. */
@@ -35,10 +35,10 @@ test('counts letters that are added, omitted, replaced or swapped', () => {
   }
 })
 
-test('agrees with the definition for words of any length', () => {
+test('agrees with the definition for words of any length', async () => {
   const word = (minLength: number, maxLength: number) =>
     fc.array(fc.constantFrom('a', 'b', 'c', 'é', 'б'), { minLength, maxLength }).map((letters) => letters.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(word(1, COMPARED_CHARS_MAX), word(0, COMPARED_CHARS_MAX + 4), (a, b) => {
       assert.equal(mistakesFrom(a)(b), distance(a, b))
     }),

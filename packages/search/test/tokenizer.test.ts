@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fold } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TOKEN_CODE_POINTS_MAX, VALUE_CHARS_MAX } from '../src/limits.ts'
 import { foldLabel, queryTokens } from '../src/text/tokenizer.ts'
 import { documentTokens } from './documents.ts'
@@ -27,9 +27,9 @@ test('F1: words are runs of letters and digits, without regard to case', () => {
   }
 })
 
-test('F1: the words of ASCII text are its runs of letters and digits', () => {
+test('F1: the words of ASCII text are its runs of letters and digits', async () => {
   const ascii = fc.array(fc.constantFrom('a', 'z', 'Z', '0', '9', '/', ':', '`', '{', ' ', 'x'.repeat(45)))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         ascii.map((chars) => chars.join('')),
@@ -55,8 +55,8 @@ test('F1: scripts without spaces become pairs, and in documents single character
   assert.deepEqual(queryTokens('ที่นี่'), ['ที่นี่'])
 })
 
-test('F1: every word of a query for a document’s text is a word of the document', () => {
-  fc.assert(
+test('F1: every word of a query for a document’s text is a word of the document', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const indexed = new Set(documentTokens(text))
       for (const word of queryTokens(text)) assert.ok(indexed.has(word))
@@ -65,8 +65,8 @@ test('F1: every word of a query for a document’s text is a word of the documen
   )
 })
 
-test('F1: case and composition do not matter, and folding twice is folding once', () => {
-  fc.assert(
+test('F1: case and composition do not matter, and folding twice is folding once', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       assert.equal(fold(fold(text)), fold(text))
       assert.deepEqual(queryTokens(text.normalize('NFD')), queryTokens(text))

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { hashOfTools, type Tool } from '@rollcall/protocol'
 import { type SearchDocument, SearchIndex, wantedTerms } from '@rollcall/search'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { answerOf, documentOf, idOf, queryOf } from './documents.ts'
 
 const withTools = (n: number, tools: readonly Tool[], fields: Partial<SearchDocument> = {}): SearchDocument =>
@@ -92,12 +92,12 @@ test('F1g: a long list is read once for all instances, in steps between which sh
   assert.deepEqual([hits.length, hits[0]], [49, [idOf(1), 't699']])
 })
 
-test('F1: results depend on the tools alone, not on their order, earlier lists or a restart', () => {
+test('F1: results depend on the tools alone, not on their order, earlier lists or a restart', async () => {
   const word = fc.constantFrom('alpha', 'beta', 'gamma', 'delta', '天気')
   const text = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join('_'))
   const tools = fc.array(fc.record({ name: text, description: text }), { maxLength: 3 })
   const change = fc.record({ n: fc.nat(4), list: fc.nat(4), steps: fc.nat(12) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(tools, { maxLength: 4 }), fc.array(change), text, (lists, history, asked) => {
       const index = new SearchIndex()
       const state = new Map<number, readonly Tool[]>()

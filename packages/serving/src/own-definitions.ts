@@ -13,6 +13,6 @@ export class OwnDefinitions {
   }
 
   get all(): readonly Tool[] {
-    return [...this.#tools.values()]
+    return [...this.#tools.values()].reverse()
   }
 }

@@ -1,7 +1,7 @@
 /** An agent has some passages to say, and a seed decides how it cuts, wraps and repeats them. The caller must get exactly those. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { appended, artifact, BEGUN, made, said, scriptedAgent, status, stored } from './support/scripted-agent.ts'
 
 const THOUGHT = { text: 'Maybe not', metadata: { adk_thought: true } }
@@ -69,7 +69,7 @@ test('R14a: no text of an answer is lost, repeated, or joined to a separate one'
     assert.deepEqual([result.texts, result.state], [texts, state.toLowerCase()])
     assert.doesNotMatch(result.note, /Item|Maybe/)
   }
-  await fc.assert(fc.asyncProperty(plans, law), {
+  await fc.assert(fc.property(plans, law), {
     seed: 1,
     numRuns: 150 * Number(process.env.ROLLCALL_TEST_DEPTH ?? 1),
   })

@@ -5,13 +5,7 @@
  * deploy/config/default.toml all use it.
  */
 export type Setting =
-  | TextSetting
-  | FlagSetting
-  | NumberSetting
-  | ChoiceSetting
-  | ListSetting
-  | PairsSetting
-  | TablesSetting
+  TextSetting | FlagSetting | NumberSetting | ChoiceSetting | ListSetting | PairsSetting | TablesSetting
 
 interface Described {
   /** `section.key` in snake case, with the unit as suffix. The fields of a table have no section. */

@@ -80,21 +80,17 @@ export class LevelDisk implements CommitTarget {
    * @throws the error of LevelDB.
    */
   async *chunks<Key>(range: LevelRange<Key>): AsyncGenerator<readonly (readonly [Key, Uint8Array])[]> {
-    const iterator = this.#db.iterator<Key, Uint8Array>({ ...range, highWaterMarkBytes: SCAN_CHUNK_BYTES })
+    await using iterator = this.#db.iterator<Key, Uint8Array>({ ...range, highWaterMarkBytes: SCAN_CHUNK_BYTES })
     // Never rejects, because the caller may leave before anyone looks at the error.
     const read = () => Promise.allSettled([iterator.nextv(SCAN_CHUNK_PAIRS)])
-    try {
-      let next = read()
-      for (;;) {
-        const [chunk] = await next
-        if (chunk.status === 'rejected') throw chunk.reason
-        if (chunk.value.length === 0) return
-        // LevelDB reads the next chunk while the caller works on this one.
-        next = read()
-        yield chunk.value
-      }
-    } finally {
-      await iterator.close()
+    let next = read()
+    for (;;) {
+      const [chunk] = await next
+      if (chunk.status === 'rejected') throw chunk.reason
+      if (chunk.value.length === 0) return
+      // LevelDB reads the next chunk while the caller works on this one.
+      next = read()
+      yield chunk.value
     }
   }
 

@@ -91,7 +91,7 @@ export class StoreView {
    */
   async *pages(table?: AnyTable): AsyncGenerator<readonly RawRow[]> {
     const range = table === undefined ? {} : tableRange(table)
-    const iterator = this.#db.iterator({ ...range, ...{ highWaterMarkBytes: SCAN_CHUNK_BYTES } })
+    await using iterator = this.#db.iterator({ ...range, ...{ highWaterMarkBytes: SCAN_CHUNK_BYTES } })
     try {
       for (;;) {
         const pairs = await iterator.nextv(SCAN_CHUNK_PAIRS)
@@ -100,8 +100,6 @@ export class StoreView {
       }
     } catch (error) {
       throw this.#readError(error)
-    } finally {
-      await iterator.close()
     }
   }
 
@@ -141,18 +139,14 @@ export async function writeRows(
   location: string,
   pages: AsyncIterable<readonly RawRow[]> | Iterable<readonly RawRow[]>,
 ): Promise<void> {
-  const db = await openLevel(location)
+  await using db = await openLevel(location)
   const rethrow = (error: unknown): never => {
     throw toStoreError(error, `cannot write to the store in ${location}`)
   }
-  try {
-    for await (const page of pages) {
-      const batch = db.batch()
-      for (const [table, key, value] of page) batch.put(storedKey(table, key), value)
-      await batch.write().catch(rethrow)
-    }
-    await syncLogs(location).catch(rethrow)
-  } finally {
-    await db.close()
+  for await (const page of pages) {
+    const batch = db.batch()
+    for (const [table, key, value] of page) batch.put(storedKey(table, key), value)
+    await batch.write().catch(rethrow)
   }
+  await syncLogs(location).catch(rethrow)
 }

@@ -17,14 +17,9 @@ export async function syncLogs(location: string): Promise<void> {
 }
 
 async function syncFile(path: string): Promise<void> {
-  const file = await open(path, 'r+').catch((error: unknown) => {
+  await using file = await open(path, 'r+').catch((error: unknown) => {
     if (isSystemError(error, 'ENOENT')) return undefined
     throw error
   })
-  if (file === undefined) return
-  try {
-    await file.datasync()
-  } finally {
-    await file.close()
-  }
+  await file?.datasync()
 }

@@ -55,12 +55,7 @@ const CHILD_TIMEOUT_MS = 60_000
 
 /** Starts a TypeScript file of this folder in a child process with piped stdout. */
 export function startChild(file: string, args: readonly string[]): ChildProcess {
-  const flags = [
-    '--import',
-    process.env.ROLLCALL_TEST_LOADER ?? 'tsx',
-    '--conditions=@rollcall/source',
-    join(import.meta.dirname, file),
-  ]
+  const flags = ['--conditions=@rollcall/source', join(import.meta.dirname, file)]
   return spawn(process.execPath, [...flags, ...args], {
     cwd: import.meta.dirname,
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { cases, ManualClock } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 describe('ManualClock', () => {
   it('runs timers in order of time, then of scheduling, each at its due time', () => {
@@ -99,9 +99,9 @@ describe('ManualClock', () => {
     assert.equal(clock.monotonicMs(), 6)
   })
 
-  it('runs the same timers as a sorted list for random schedules and cancellations', () => {
+  it('runs the same timers as a sorted list for random schedules and cancellations', async () => {
     const operation = fc.record({ delayMs: fc.nat(50), cancel: fc.option(fc.nat(200)), advanceMs: fc.nat(20) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 200 }), (operations) => {
         const clock = new ManualClock()
         const expected: { dueMs: number; id: number; alive: boolean }[] = []

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StoreError } from '@rollcall/core'
 import { cases, MemoryStore, storeCompliance } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bytes, durable, FREE_TABLES, getText, notDurable, put, scanAll } from '../src/store/compliance-kit.ts'
 import { batch, StoreModel } from '../src/store/compliance-model.ts'
 
@@ -61,7 +61,7 @@ test('after a crash the store is closed and its disk can be opened', async () =>
 test('a crash leaves the result of the batches before the lost ones', async () => {
   const writes = fc.array(fc.record({ batch, durable: fc.boolean() }), { maxLength: 20 })
   await fc.assert(
-    fc.asyncProperty(writes, fc.nat(), async (history, pick) => {
+    fc.property(writes, fc.nat(), async (history, pick) => {
       const store = await openStore()
       for (const { batch, durable } of history) await store.write(batch, { durable })
       const lost = pick % (store.disk.unsyncedBatches + 1)

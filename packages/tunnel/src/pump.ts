@@ -1,4 +1,3 @@
-import { OutgoingMessage } from 'node:http'
 import type { Readable, Writable } from 'node:stream'
 
 /** Each write costs a system call and, between nodes, a frame of three protocols. Node.js would pause after 16 KiB. */
@@ -15,11 +14,9 @@ export interface PumpOptions {
 
 /** What arrived together leaves together. The source reports its end one tick after its last chunk. */
 const corkForNow = (to: Writable): void => {
-  // On Node.js 24, a corked HTTP message keeps its chunks in a buffer of its own, and may never emit `drain` for them.
-  const corked = to instanceof OutgoingMessage ? to.socket : to
-  if (corked === null || corked.writableCorked > 0) return
-  corked.cork()
-  process.nextTick(() => process.nextTick(() => corked.uncork()))
+  if (to.writableCorked > 0) return
+  to.cork()
+  process.nextTick(() => process.nextTick(() => to.uncork()))
 }
 
 /**

@@ -42,7 +42,7 @@ export class Sender implements RequestSender {
 
   /**
    * Asks the receiver to reset a stream. nghttp2 takes 1,000 resets by a client for an attack (CVE-2023-44487) and ends the
-   * session, so callers that leave could otherwise end the calls of all others. Node.js 20 cannot raise that limit.
+   * session, so callers that leave could otherwise end the calls of all others.
    */
   cancel(stream: ClientHttp2Stream): void {
     const isOpen = !stream.closed && !stream.destroyed && stream.id !== undefined

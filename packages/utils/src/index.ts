@@ -1,7 +1,6 @@
 export * from './backoff.ts'
 export * from './lru-map.ts'
 export * from './short-lived-map.ts'
-export * from './sse.ts'
 export * from './token-buckets.ts'
 export * from './wide-map.ts'
 export * from './write-behind.ts'

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { WideMap } from '../src/wide-map.ts'
 
-test('a wide map is a map', () => {
-  fc.assert(
+test('a wide map is a map', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), fc.string({ maxLength: 3 }), fc.nat())), (changes) => {
       const wide = new WideMap<string, number>()
       const map = new Map<string, number>()

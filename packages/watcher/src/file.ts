@@ -1,7 +1,6 @@
 /** For `rollcall import`, which writes the file of a watcher. */
 
 export { isSecretName, likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
-export { Gate } from './loop/gate.ts'
 export { serviceNameOf } from './loop/teams.ts'
 export { detectOAuth, detectRemote } from './probes/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
@@ -11,4 +10,5 @@ export { EXCESS, FILE_LIMITS, TextError } from './sources/file-limits.ts'
 export { parseFileService } from './sources/local-server.ts'
 export { parseService, ServiceError } from './sources/service.ts'
 export { parseServices, parseServicesFile, readLargeText } from './sources/services-file.ts'
+export { type Addition, EditedYaml } from './sources/yaml-edits.ts'
 export { keyOf } from './target.ts'

@@ -5,7 +5,7 @@ import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:
 import { createServer, type ServerResponse } from 'node:http'
 import { test } from 'node:test'
 import type { JsonObject } from '@rollcall/protocol'
-import { Gate } from '../src/loop/gate.ts'
+import { patientGate } from '../src/loop/gate.ts'
 import { DockerEngine } from '../src/sources/docker/engine.ts'
 import { Containers, dockerSource } from '../src/sources/docker/source.ts'
 import { FileSource } from '../src/sources/file.ts'
@@ -154,9 +154,9 @@ test('neither a write that is cut twice within a service nor an undone mistake a
   }))
 
 test('tasks that hang delay no others', async () => {
-  const gate = new Gate(1, 1)
-  void gate.pass(() => new Promise(() => undefined))
-  assert.equal(await gate.pass(async () => 'ran'), 'ran')
+  const gate = patientGate(1, 1)
+  void gate(() => new Promise(() => undefined))
+  assert.equal(await gate(async () => 'ran'), 'ran')
 })
 
 const container = (number: number, labels: JsonObject = {}, rest: JsonObject = {}): JsonObject => ({

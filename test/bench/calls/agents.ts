@@ -22,7 +22,7 @@ export const agents = ({ quick }) =>
   onStage(2, [], async ({ desk, urls, env, mint, server, watcherArgs, caller }) => {
     const [agent, good] = [await startAgent(), await server()]
     // In this process, writing its flood would delay the calls that are measured.
-    const loud = spawn(process.execPath, ['--import', 'tsx', AGENT], { stdio: ['ignore', 'pipe', 'inherit'] })
+    const loud = spawn(process.execPath, [AGENT], { stdio: ['ignore', 'pipe', 'inherit'] })
     killWithThisProcess(loud)
     const services = [
       { name: 'loud', url: String(await once(loud.stdout, 'data')).trim(), callable: true },

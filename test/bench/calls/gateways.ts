@@ -33,7 +33,7 @@ const OTHER_GATEWAYS = { [THIN]: startThinProxy, [MCPPROXY]: startMcpproxy }
 
 export const startToolServer = async ({ program }, size) => {
   const port = await freePort()
-  const { pid } = program(['--import', 'tsx', SERVER, String(port), String(size)])
+  const { pid } = program([SERVER, String(port), String(size)])
   const url = `http://127.0.0.1:${port}/mcp`
   await until(30_000, 'the server', () => fetch(url))
   return { name: `shop-${size}`, url, pid, size }

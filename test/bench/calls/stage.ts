@@ -44,12 +44,9 @@ export const onStage = async (size, settings, work, command = ROLLCALL) => {
     }
     const server = async (...file) => {
       const port = await freePort()
-      return Object.assign(
-        program(['--import', process.env.ROLLCALL_TEST_LOADER ?? 'tsx', SERVER, String(port), ...file]),
-        {
-          url: `http://127.0.0.1:${port}/mcp`,
-        },
-      )
+      return Object.assign(program([SERVER, String(port), ...file]), {
+        url: `http://127.0.0.1:${port}/mcp`,
+      })
     }
     const watcherArgs = (name, services) => {
       writeFileSync(desk.path(name), JSON.stringify({ defaults: { callable: true }, services }))

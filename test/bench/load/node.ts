@@ -5,7 +5,6 @@ import diagnostics from 'node:diagnostics_channel'
 import { Socket } from 'node:net'
 import { loadConfig, type NodeOptions, type RunningNode, startNode } from '@rollcall/node'
 import { WebSocket } from 'ws'
-import { keepTicksFast } from '../../../packages/cli/src/program/fast-ticks.ts'
 import { StallMonitor, type Stalls } from './stalls.ts'
 
 export type NodeCommand =
@@ -100,8 +99,6 @@ const start = async (options: NodeOptions): Promise<NodeStarted> => {
   const loaded = loadConfig(options, { ROLLCALL_LOG_FORMAT: 'json' })
   if (!loaded.ok) throw new Error(loaded.problems.join(' '))
   const startedMs = performance.now()
-  // As the command does.
-  keepTicksFast()
   node = await startNode(loaded.config)
   const startMs = performance.now() - startedMs
   return { url: node.url, nodeId: node.registry.cluster.nodeId, pid: process.pid, startMs }

@@ -23,7 +23,7 @@ export class Programs {
 
   /** Resolves after its first line. `lines` grows from then on. */
   async helper(...args: string[]) {
-    const child = this.#start(process.execPath, ['--import', 'tsx', HELPER, ...args])
+    const child = this.#start(process.execPath, [HELPER, ...args])
     const lines: string[] = []
     const reader = createInterface({ input: child.stdout }).on('line', (line) => lines.push(line))
     await within(60_000, `the first line of ${args[0]}`, once(reader, 'line'))

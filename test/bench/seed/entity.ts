@@ -1,5 +1,6 @@
 /** Creates signed entities in bulk, equal to those registered over HTTP. */
-import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto'
+import { createHash } from 'node:crypto'
+import { nativeSigner } from '@rollcall/identity/node'
 import {
   type Beat,
   type EntityRecord,
@@ -22,17 +23,7 @@ import {
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
-/**
- * Derives a key from a name. Importing a JSON Web Key takes a fifth of the time of DER. The required field `x` is ignored: the
- * public key is computed from the seed.
- */
-const signerOf = (name: string): Signer => {
-  const seed = digest(name).toString('base64url')
-  const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d: seed, x: seed }, format: 'jwk' })
-  const { x } = createPublicKey(key).export({ format: 'jwk' })
-  const publicKey = Uint8Array.from(Buffer.from(x ?? '', 'base64url'))
-  return { publicKey, sign: (message) => Uint8Array.from(sign(null, message, key)) }
-}
+const signerOf = (name: string): Signer => nativeSigner(digest(name))
 
 /** Returns the signer of entity `number`. */
 export const entitySigner = (number: number): Signer => signerOf(`bench entity ${number}`)

@@ -47,7 +47,7 @@ export const registerAll = async (url: string, registrations: readonly Registrat
 /** Returns all entities that a node lists, by id. */
 export const listed = async (url: string): Promise<ReadonlyMap<string, Readonly<Record<string, unknown>>>> => {
   const found = new Map<string, Readonly<Record<string, unknown>>>()
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const { status, body } = await call(`${url}/v1/entities?limit=500&offset=${offset}`)
     if (status !== 200 || !Array.isArray(body.entities)) throw new Error(`${status}: ${JSON.stringify(body)}`)
     for (const entity of body.entities) found.set(String(entity.entity_id), entity)

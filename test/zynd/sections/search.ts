@@ -120,7 +120,7 @@ describe('section 4.2', () => {
   test('Z4.2-browse, Z4.2-paging: an empty query browses in a stable order, page by page, each entity once', async () => {
     const pages = async (): Promise<string[]> => {
       const seen: string[] = []
-      for (let offset = 0; ; ) {
+      for (let offset = 0; ;) {
         const { body } = await find({ category: WORD, status: 'any', max_results: 3, offset })
         const hits = listOf(body.results)
         seen.push(...hits.map((hit) => String(hit.entity_id)))

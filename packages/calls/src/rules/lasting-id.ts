@@ -1,5 +1,5 @@
 /** The id by which a rule names a watcher wherever its files are. */
-import { verify } from 'node:crypto'
+import { createPublicKey, verify } from 'node:crypto'
 import type { Registry } from '@rollcall/core'
 import {
   type EntityId,
@@ -32,6 +32,6 @@ const provenId = ({ publicKey, profile: { watcherProof: proof } }: EntityRecord)
 
 /** Rules are applied synchronously, so they cannot use the node's verifier. */
 const holds = ({ publicKey, messages, signature }: SignatureCheck): boolean => {
-  const key = { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(publicKey).toString('base64url') }
-  return messages.some((message) => verify(null, message, { key, format: 'jwk' }, signature))
+  const key = createPublicKey({ key: publicKey, format: 'raw-public', asymmetricKeyType: 'ed25519' })
+  return messages.some((message) => verify(null, message, key, signature))
 }

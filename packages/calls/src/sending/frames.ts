@@ -95,7 +95,7 @@ class FrameSplitter {
 
   /** Yields the frames that this chunk completes. */
   *push(chunk: Buffer): Generator<Parameters<FrameFormat>> {
-    for (let rest = chunk; rest.length > 0; ) {
+    for (let rest = chunk; rest.length > 0;) {
       const before = this.#line
       const wanted = before ? Number(before.value.length) - this.heldBytes : rest.indexOf(LINE_FEED) + 1 || Infinity
       this.#held.push(rest.subarray(0, wanted))

@@ -39,7 +39,7 @@ const relayedUrls = async ({ localUrl, relayUrl }: Exposure): Promise<readonly s
   const signal = AbortSignal.timeout(READ_MS)
   for (const { url } of cardPlaces(localUrl)) {
     const response = await fetch(url, { headers, signal, redirect: 'manual' })
-    const urls = urlsInCard(parseJsonObject(await boundedText(response, signal)) ?? {})
+    const urls = urlsInCard(parseJsonObject(await boundedText(response)) ?? {})
     if (response.ok && urls.length > 0) return urls
   }
   return undefined

@@ -12,7 +12,7 @@ import {
   fail,
   isRequest,
   isStateless,
-  type Json,
+  type JsonObject,
   MCP_META,
   type McpMessage,
   mcpHeaderOf,
@@ -52,7 +52,7 @@ export class Bridge {
   /** What has made the session as it is: the handshake, the level of the log, and subscriptions. A new session gets them again. */
   readonly #setUp = new Map<string, McpMessage>()
   /** Of the tools that want arguments repeated in headers. */
-  readonly #schemas = new LruMap<string, Json>(REMEMBERED_MAX)
+  readonly #schemas = new LruMap<string, JsonObject>(REMEMBERED_MAX)
   #session: Session
   #renewal: Promise<Result<Session>> | undefined
   /** The session in which the last tool has run. Once that has ended, one call fails to say so. */
@@ -210,7 +210,7 @@ export class Bridge {
     if (method === 'resources/unsubscribe') this.#setUp.delete(`to ${params.uri}`)
     if (method !== 'tools/list' || !isStateless(request) || !Array.isArray(tools)) return
     for (const { name, inputSchema = {} } of tools.map((tool) => objectAt(tool)))
-      if (JSON.stringify(inputSchema).includes('x-mcp-header')) this.#schemas.set(String(name), inputSchema)
+      if (JSON.stringify(inputSchema).includes('x-mcp-header')) this.#schemas.set(String(name), objectAt(inputSchema))
       else this.#schemas.delete(String(name))
   }
 

@@ -65,7 +65,7 @@ export const callAgent = async (
     })
   let handle = asked.task
   try {
-    for (let result = await ask(first.arguments); ; ) {
+    for (let result = await ask(first.arguments); ;) {
       const { task = '', state = 'completed' } = taskIn(result.value) ?? {}
       handle = task
       if (state === 'working') {

@@ -29,7 +29,8 @@ export interface Sent {
   readonly signal?: AbortSignal | null | undefined
 }
 
-const PATIENT = { headersTimeout: 0, bodyTimeout: 0 }
+/** HTTP/1.1, because callers may pass headers such as `Connection`, which HTTP/2 forbids. */
+const PATIENT = { allowH2: false, headersTimeout: 0, bodyTimeout: 0 }
 const ERROR_CHARS_MAX = 64 * 1024
 
 /** Returns the answer of the agent. @throws the error of the relay, or one that says whether the request may have run. */

@@ -74,8 +74,7 @@ const allowedSkew = async (
 }
 
 type Answered =
-  | { readonly status: number; readonly text: string; readonly date: DateHeader }
-  | { readonly problem: string }
+  { readonly status: number; readonly text: string; readonly date: DateHeader } | { readonly problem: string }
 
 const ask = async (url: string, nowMs: () => number): Promise<Answered> => {
   const sentMs = nowMs()

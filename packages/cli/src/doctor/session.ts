@@ -17,9 +17,7 @@ const FRAMES_MAX = 100
 
 /** Frame from the node, or the reason why none arrived. */
 export type Reply =
-  | NodeFrame
-  | { readonly kind: 'closed'; readonly code: number; readonly reason: string }
-  | { readonly kind: 'silent' }
+  NodeFrame | { readonly kind: 'closed'; readonly code: number; readonly reason: string } | { readonly kind: 'silent' }
 
 interface Challenge {
   readonly node: NodeId

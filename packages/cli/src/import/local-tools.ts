@@ -7,10 +7,10 @@ import {
   detectedFields,
   detectRemote,
   detectStdio,
-  Gate,
   likelySecrets,
   withoutSecrets,
 } from '@rollcall/watcher/file'
+import pLimit from 'p-limit'
 import { terminalLine } from '../output/terminal.ts'
 import type { Context } from '../program/context.ts'
 import type { Draft, Program } from './found.ts'
@@ -33,22 +33,18 @@ export const readLocalTools = async (
     if (mayStart ?? (await isAllowed(context, draft.name, program))) allowed.push([draft, program])
     else draft.notes.push(`left out its tools; --start runs ${basename(program.command[0] ?? '')} once to read them`)
   }
-  const gate = new Gate(AT_ONCE)
-  await Promise.all(allowed.map(([draft, program]) => gate.pass(() => readTools(context, draft, program))))
+  const limit = pLimit(AT_ONCE)
+  await Promise.all(allowed.map(([draft, program]) => limit(() => readTools(context, draft, program))))
 }
 
 /** Shows the whole command: nobody can allow what they do not see. */
 const isAllowed = async (context: Context, name: string, { command, environment }: Program): Promise<boolean> => {
   if (!context.hasScreen || process.stdin.isTTY !== true) return false
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
+  using terminal = createInterface({ input: process.stdin, output: process.stderr })
   const line = [...Object.keys(environment).map((variable) => `${variable}=…`), ...command].join(' ')
-  try {
-    return /^y(?:es)?$/i.test(
-      (await terminal.question(terminalLine(`${name}: run \`${line}\` once to read its tools? [y/N] `))).trim(),
-    )
-  } finally {
-    terminal.close()
-  }
+  return /^y(?:es)?$/i.test(
+    (await terminal.question(terminalLine(`${name}: run \`${line}\` once to read its tools? [y/N] `))).trim(),
+  )
 }
 
 /** Readings that have found tools, by what was read. A further import then starts no server again. */
@@ -56,7 +52,7 @@ export type KnownTools = Map<string, Detection>
 
 /** Reads the servers of which an editor hides some tools, because only the whole list tells which ones are left. */
 export const readRestricted = async (context: Context, drafts: readonly Draft[], known: KnownTools): Promise<void> => {
-  const gate = new Gate(AT_ONCE)
+  const limit = pLimit(AT_ONCE)
   const read = async (draft: Draft): Promise<void> => {
     const { program, members, secrets, name } = draft
     const key = JSON.stringify([program, members.url, Object.values(secrets)])
@@ -79,7 +75,7 @@ export const readRestricted = async (context: Context, drafts: readonly Draft[],
       draft.notes.push(`does not offer ${cutText(hidden.join(', '), NAMES_CHARS_MAX)}, which the editor restricts`)
   }
   const reachable = drafts.filter(({ program, members }) => (program ?? members.url ?? members.connect) !== undefined)
-  await Promise.all(reachable.map((draft) => gate.pass(() => read(draft))))
+  await Promise.all(reachable.map((draft) => limit(() => read(draft))))
 }
 
 const start = (

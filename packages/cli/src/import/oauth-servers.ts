@@ -1,5 +1,6 @@
 /** Finds the servers of an editor at which it logs in by OAuth. Its file does not say so, and its tokens stay with it. */
-import { detectOAuth, Gate } from '@rollcall/watcher/file'
+import { detectOAuth } from '@rollcall/watcher/file'
+import pLimit from 'p-limit'
 import type { Context } from '../program/context.ts'
 import { type Draft, objectIn } from './found.ts'
 
@@ -11,7 +12,7 @@ export const findOAuthServers = async (
   drafts: readonly Draft[],
   known: Map<string, string>,
 ): Promise<ReadonlyMap<Draft, string>> => {
-  const gate = new Gate(AT_ONCE)
+  const limit = pLimit(AT_ONCE)
   const found = new Map<Draft, string>()
   const ask = async (draft: Draft): Promise<void> => {
     const { members, secrets, name } = draft
@@ -25,7 +26,7 @@ export const findOAuthServers = async (
   const remote = drafts.filter(
     (draft) => draft.program === undefined && draft.members.protocol === 'mcp' && mayLogIn(draft),
   )
-  await Promise.all(remote.map((draft) => gate.pass(() => ask(draft))))
+  await Promise.all(remote.map((draft) => limit(() => ask(draft))))
   return found
 }
 

@@ -1,7 +1,7 @@
 /** Configuration and data directory of a node on this machine. */
 
 import { parseEnv } from 'node:util'
-import { decodeLossyText, readInputFile } from '@rollcall/identity/node'
+import { decodeText, readInputFile } from '@rollcall/identity/node'
 import type { Config, NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
@@ -42,17 +42,7 @@ export const nodeEnvironment = async (
   const chosen = data ?? config ?? environment.ROLLCALL_NODE_DATA_DIR ?? environment.ROLLCALL_CONFIG
   if (chosen !== undefined) return environment
   try {
-    // The parser of Node.js 20 loses the variable after a line of spaces.
-    const lines = decodeLossyText(readInputFile(file)).split('\n')
-    return {
-      ...parseEnv(
-        lines
-          .map((line) => line.trim())
-          .filter(Boolean)
-          .join('\n'),
-      ),
-      ...environment,
-    }
+    return { ...parseEnv(decodeText(readInputFile(file), { fatal: false }) ?? ''), ...environment }
   } catch (error) {
     // Most machines have no service, and only its user may read the file.
     if (error instanceof Error && 'code' in error) return environment

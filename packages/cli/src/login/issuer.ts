@@ -49,7 +49,7 @@ export class Issuer {
   async ask<T>(request: (options: RequestOptions) => Promise<T>): Promise<T> {
     const { issuer, resource } = this.#own
     const late = new AbortController()
-    const timer = setTimeout(() => late.abort(new Error(`no answer within ${TIMEOUT_MS / 1_000} s`)), TIMEOUT_MS)
+    using _timer = setTimeout(() => late.abort(new Error(`no answer within ${TIMEOUT_MS / 1_000} s`)), TIMEOUT_MS)
     const signal = AbortSignal.any([late.signal, ...(this.#signal ? [this.#signal] : [])])
     try {
       return await request({
@@ -61,8 +61,6 @@ export class Issuer {
     } catch (error) {
       this.#signal?.throwIfAborted()
       throw error instanceof CommandError ? error : failureOf(issuer, error)
-    } finally {
-      clearTimeout(timer)
     }
   }
 
@@ -106,7 +104,7 @@ export class Issuer {
   }
 }
 
-/** Also reads the body, because the signal of `fetch` does not reliably end a stalled one in Node 20. */
+/** Also reads the body, to limit its size. */
 const fetchWhole = async (url: string, init: RequestInit, signal: AbortSignal): Promise<Response> => {
   try {
     const { body, status, headers } = await proxiedFetch(url, { ...init, signal })
@@ -117,7 +115,7 @@ const fetchWhole = async (url: string, init: RequestInit, signal: AbortSignal): 
       sizeBytes += chunk.length
       if (sizeBytes > ANSWER_BYTES_MAX) throw new Error(`the answer exceeds ${ANSWER_BYTES_MAX} bytes`)
     }
-    await body?.pipeTo(new WritableStream({ write }), { signal })
+    await body?.pipeTo(new WritableStream({ write }))
     return new Response(body && Buffer.concat(chunks), { status, headers })
   } catch (cause) {
     const message = `cannot reach the issuer at ${new URL(url).origin}: ${reasonOf(cause)}`

@@ -1,4 +1,7 @@
-/** Lets one command at a time change the logins. Many issuers accept a refresh token once, and end the login if it comes again. */
+/**
+ * Lets one command at a time change the logins. Many issuers accept a refresh token once, and end the login if it comes again.
+ * `proper-lockfile` releases its lock and exits at Ctrl-C, while the only valid token may be on its way.
+ */
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setImmediate } from 'node:timers/promises'

@@ -1,6 +1,6 @@
 /** Reads the file of `rollcall cluster apply`. Each error names its line. */
 import { buffer } from 'node:stream/consumers'
-import { decodeLossyText, decodeText, readInputFile } from '@rollcall/identity/node'
+import { readInputFile } from '@rollcall/identity/node'
 import { type FileProblem, fileProblem, parseTomlFile } from '@rollcall/node/config'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -39,7 +39,7 @@ const parsed = async (
 ): Promise<{ readonly text: string; readonly document: object }> => {
   try {
     const bytes = isInput ? await buffer(process.stdin) : readInputFile(name)
-    return { document: parseTomlFile(bytes, name), text: decodeText(bytes) ?? decodeLossyText(bytes) }
+    return parseTomlFile(bytes, name)
   } catch (error) {
     throw new UsageError(fileProblem(name, error, 'policy file'))
   }

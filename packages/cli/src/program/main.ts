@@ -2,7 +2,6 @@ import { nodeStart } from '../commands/node-start.ts'
 import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
 import { Context, type Streams } from './context.ts'
 import { candidateLines, reportOf, reportText } from './failure.ts'
-import { keepTicksFast } from './fast-ticks.ts'
 import { type Commands, makeProgram } from './program.ts'
 
 const LINGER_MS = 300
@@ -16,7 +15,6 @@ const commandsFor = async ([first, second]: readonly string[]): Promise<Commands
 
 /** Runs the command line of this process. Resolves with the exit code of `runCommand`. */
 export const main = async (args: readonly string[]): Promise<number> => {
-  keepTicksFast()
   const { stdout, stderr, env: environment } = process
   const names = Object.values(await commandsFor(args)).flatMap(Object.keys)
   const name = args.find((arg) => names.includes(arg))

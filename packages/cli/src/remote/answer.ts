@@ -39,7 +39,7 @@ const watchAnswer = async (context: Context, fetch: Fetch): Promise<number> => {
   })
   try {
     let next = await Promise.race([fetch(stop.signal), stopped])
-    for (let shown: string | undefined; next !== undefined; ) {
+    for (let shown: string | undefined; next !== undefined;) {
       const version = context.quiet ? next.quiet.join('\n') : (next.version ?? next.human.join('\n'))
       if (context.hasScreen) context.draw(next)
       else if (version !== shown) {

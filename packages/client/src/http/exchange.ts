@@ -66,7 +66,7 @@ export const exchange = async (
       redirect: 'error',
       signal: limit.signal,
     })
-    const text = await readText(response, limit.signal)
+    const text = await readText(response)
     return read(response, text, registry)
   } catch (error) {
     if (error instanceof RollcallError) throw error
@@ -112,12 +112,12 @@ const read = (response: Response, text: string, registry: string): Answer => {
   )
 }
 
-const readText = async (response: Response, signal: AbortSignal): Promise<string> => {
+const readText = async (response: Response): Promise<string> => {
   if (response.body === null) return ''
   const decoder = new TextDecoder()
   let text = ''
   let bytes = 0
-  for await (const chunk of chunksOf(response.body, signal)) {
+  for await (const chunk of chunksOf(response.body)) {
     bytes += chunk.length
     if (bytes > ANSWER_BYTES_MAX) throw new Error(`response exceeds ${ANSWER_BYTES_MAX} bytes`)
     text += decoder.decode(chunk, { stream: true })
@@ -125,24 +125,14 @@ const readText = async (response: Response, signal: AbortSignal): Promise<string
   return text + decoder.decode()
 }
 
-/**
- * Iterates over the chunks of a body. Throws the reason of `signal` if it aborts, and cancels the stream if the loop
- * ends early. (Safari cannot iterate streams.)
- *
- * The signal is needed although fetch has it too: fetch in Node 20 ignores it once the request object is garbage
- * collected. An endless body could then never be stopped.
- */
-export async function* chunksOf(stream: ReadableStream<Uint8Array>, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+/** Iterates over the chunks of a body, which Safari cannot do itself. Cancels the stream if the loop ends early. */
+export async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = stream.getReader()
-  // Settles the pending read. Cancelling a failed stream rejects, which is harmless here.
-  const cancel = (): Promise<unknown> => Promise.allSettled([reader.cancel()])
-  signal.addEventListener('abort', cancel)
   try {
     for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value
-    signal.throwIfAborted()
   } finally {
-    signal.removeEventListener('abort', cancel)
-    await cancel()
+    // Canceling a failed stream rejects, which is harmless here.
+    await Promise.allSettled([reader.cancel()])
   }
 }
 

@@ -49,7 +49,8 @@ export const tunnelDispatcher = (proxy: ProxyChoice): object => ({
   dispatch: (options: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean => {
     agentOf(proxy, true)
       .then((agent) => agent.dispatch(options, handler))
-      .catch((error: unknown) => handler.onError?.(proxyError(proxy, error)))
+      // undici also passes no controller for a request that has not started.
+      .catch((error: unknown) => handler.onResponseError?.(null as never, proxyError(proxy, error)))
     return true
   },
 })

@@ -42,7 +42,8 @@ export interface HeartbeatOptions {
   /** Name and version of the program, for the log of the node. */
   readonly client?: string
   /**
-   * Default: the WebSocket of the platform. Node before 22 has none: pass `nodeWebSocket` of `@rollcall/client/node`.
+   * Default: the WebSocket of the platform. On Node, `nodeWebSocket` of `@rollcall/client/node` can also end the connection
+   * to a node that hangs, which would otherwise keep the process alive.
    */
   readonly WebSocket?: WebSocketClass
   readonly clock?: Clock

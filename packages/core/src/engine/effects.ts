@@ -119,14 +119,7 @@ export type Notice =
 
 /** Reason for rejecting an entry of a peer. Append only. */
 export type RejectionReason =
-  | 'from_future'
-  | 'removed'
-  | 'unused'
-  | 'full'
-  | 'deregistered'
-  | 'revoked'
-  | 'expired'
-  | 'incomplete'
+  'from_future' | 'removed' | 'unused' | 'full' | 'deregistered' | 'revoked' | 'expired' | 'incomplete'
 
 export interface Revocation {
   readonly id: EntityId

@@ -16,7 +16,7 @@ import { LruMap } from '@rollcall/utils'
  */
 export class DeadlineQueue {
   /** Each deadline is an object, so that a renewal changes it instead of creating a new number. */
-  readonly #deadlines = new LruMap<EntityId, { ms: number }>(Number.POSITIVE_INFINITY)
+  readonly #deadlines = new LruMap<EntityId, { ms: number }>(Number.MAX_SAFE_INTEGER)
   #latenessMs = 0
   #lastMs = Number.NEGATIVE_INFINITY
 

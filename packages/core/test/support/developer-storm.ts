@@ -1,7 +1,7 @@
 /** Random events about developers: their operations, bound and released names, and entries from peers. */
 import type { RegistryInput } from '@rollcall/core'
 import { type Delta, entryDelta, type OperationKind } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   aboutItself,
   binding,

@@ -3,7 +3,7 @@
  */
 import type { RegistryInput } from '@rollcall/core'
 import { type Beat, type Delta, entryDelta, type JsonObject, type Operation, type Status } from '@rollcall/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { documentedBeat, nativeBeat, zyndBeat } from './beats.ts'
 import { developerMakes } from './developer-storm.ts'
 import { recordOf, tombstoneOf } from './entries.ts'

@@ -1,6 +1,6 @@
 /** Reads `/v1/events` with `fetch`, because the EventSource of browsers cannot send a token in a header. */
 
-import { SseParser } from '@rollcall/utils/sse'
+import { createParser } from 'eventsource-parser'
 import { PREFIX } from './base.ts'
 import { fetchAsUser, RENEWED } from './session.ts'
 
@@ -43,15 +43,24 @@ export const followEvents = (init: StreamInit): (() => void) => {
     const { ok, status, body } = await fetchAsUser(`${PREFIX}/v1/events?${query}`, request)
     if (!ok || body === null) return status === 503 ? 'unavailable' : undefined
     onConnection?.(true)
-    const [reader, parser] = [body.pipeThrough(new TextDecoderStream()).getReader(), new SseParser()]
+    // The parser reports the id of an event before the event, and also an id that comes alone.
+    let lastId = ''
+    const parser = createParser({
+      onId: (id) => {
+        if (!signal.aborted) cursor = lastId || cursor
+        lastId = id
+      },
+      onEvent: ({ event = 'message', data }) => {
+        if (signal.aborted) return
+        onEvent(event, data, cursor)
+        cursor = lastId || cursor
+      },
+    })
+    const reader = body.pipeThrough(new TextDecoderStream()).getReader()
     for (let part = await reader.read(); !part.done && !signal.aborted; part = await reader.read()) {
       expectMore()
-      for (const { id, event, data } of parser.push(part.value)) {
-        if (signal.aborted) return undefined
-        onEvent(event, data, cursor)
-        cursor = id || cursor
-      }
-      cursor = parser.lastId || cursor
+      parser.feed(part.value)
+      if (!signal.aborted) cursor = lastId || cursor
     }
     return undefined
   }

@@ -13,12 +13,9 @@ interface Answer {
   readonly new_session?: boolean
 }
 
-/** Keeps the digits of a number that JavaScript would round, in browsers that tell a reviver the source. */
+/** Keeps the digits of a number that JavaScript would round. */
 const parseExactly = (text: string): unknown =>
-  JSON.parse(text, (_, value, context?: { readonly source?: string }) => {
-    const { rawJSON } = JSON as { rawJSON?: (source: string) => unknown }
-    return typeof value === 'number' && context?.source && rawJSON ? rawJSON(context.source) : value
-  })
+  JSON.parse(text, (_, value, { source }) => (typeof value === 'number' && source ? JSON.rawJSON(source) : value))
 
 export const call = async (id: string, text: string, signal: AbortSignal): Promise<Answer> => {
   const values = text.trim() || '{}'

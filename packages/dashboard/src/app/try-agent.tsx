@@ -28,7 +28,7 @@ export const TaskForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
     run(async () => {
       running.current = new AbortController()
       const { signal } = running.current
-      for (let values = first; ; ) {
+      for (let values = first; ;) {
         const { result } = await call(id, JSON.stringify(values), signal).catch((error: unknown) => {
           if (Object(error).code === 'task_lost') setOpen(undefined)
           throw error

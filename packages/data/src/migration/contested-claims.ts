@@ -45,7 +45,7 @@ export class ContestedClaims {
     const corrections = new Map<EntityId, ClaimTimes>()
     const changed = new Set<Claimant[]>()
     // A corrected entity shows the stamps of both its claims, which can change the holder of the other one.
-    for (let size = -1; size !== changed.size; ) {
+    for (let size = -1; size !== changed.size;) {
       size = changed.size
       for (const claimants of this.#claimants.values()) {
         if (claimants.length === 1 || changed.has(claimants)) continue

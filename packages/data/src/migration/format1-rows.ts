@@ -48,9 +48,7 @@ export interface OldTombstone extends Signed {
 }
 
 export type OldEntry =
-  | OldRecord
-  | OldTombstone
-  | { readonly kind: 'grave'; readonly id: EntityId; readonly stamp: Stamp }
+  OldRecord | OldTombstone | { readonly kind: 'grave'; readonly id: EntityId; readonly stamp: Stamp }
 
 export interface OldPresence {
   readonly birth: Stamp

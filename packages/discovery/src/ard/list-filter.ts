@@ -16,7 +16,7 @@ export type Clause = JsonObject | ((entity: EntityView) => boolean)
 
 export const parseListFilter = (text: string): Result<readonly Clause[]> => {
   const clauses: Clause[] = []
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     CLAUSE.lastIndex = at
     const [whole, name = '', operator = '', ...values] = CLAUSE.exec(text) ?? []
     if (whole === undefined) return invalid(`expected field = 'value', joined by AND, got ${quoteText(text.slice(at))}`)

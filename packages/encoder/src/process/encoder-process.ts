@@ -16,10 +16,10 @@ const OUTPUT_CHARS_MAX = 1_000
 
 const start = (): ChildProcess => {
   const isSource = import.meta.url.endsWith('.ts')
-  const loader = isSource ? ['--import', import.meta.resolve('tsx'), '--conditions=@rollcall/source'] : []
+  const conditions = isSource ? ['--conditions=@rollcall/source'] : []
   return fork(new URL(`./encoder-main.${isSource ? 'ts' : 'js'}`, import.meta.url), {
     // Results of the model are large and die young. Frequent collections keep them from piling up.
-    execArgv: [...loader, '--max-semi-space-size=2'],
+    execArgv: [...conditions, '--max-semi-space-size=2'],
     // By default, the runtime reports its use to its maker.
     env: { ...process.env, NODE_OPTIONS: '', ORT_DISABLE_TELEMETRY: '1' },
     serialization: 'advanced',

@@ -40,7 +40,7 @@ export const findRoutes = async (
   const shown = new Set<string>()
   let next = request.cursor
   let partial = false
-  for (let read = 0; ; ) {
+  for (let read = 0; ;) {
     const paid = payForList(context, caller, PAGE)
     if (!paid.ok) return paid
     const start = next === undefined ? {} : { cursor: next }

@@ -1,5 +1,5 @@
 /** Creates and encrypts developer keys for programs without a browser. The node does not store them. */
-import { createCipheriv, createHash, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto'
+import { createCipheriv, createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import type { Random } from '@rollcall/core'
 import { base64, type DeveloperId, developerIdOf, type Signer, utf8 } from '@rollcall/protocol'
 
@@ -9,20 +9,15 @@ export interface DeveloperKey {
   readonly developerId: DeveloperId
 }
 
-/** Prefix of the seed in an Ed25519 private key in PKCS #8 (RFC 8410). */
-const PKCS8_HEAD = Uint8Array.of(0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20)
 const NONCE_BYTES = 12
 
 export const makeDeveloperKey = (random: Random): DeveloperKey => {
   const seed = random.bytes(32)
-  const key = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' })
-  const publicKey = publicKeyOf(key)
+  const key = createPrivateKey({ key: seed, format: 'raw-private', asymmetricKeyType: 'ed25519' })
+  const publicKey = new Uint8Array(createPublicKey(key).export({ format: 'raw-public' }))
   const signer: Signer = { publicKey, sign: (message) => new Uint8Array(sign(null, message, key)) }
   return { seed, signer, developerId: developerIdOf(publicKey) }
 }
-
-const publicKeyOf = (key: KeyObject): Uint8Array =>
-  new Uint8Array(createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-32))
 
 /**
  * Encrypts a key in the format of Zynd's `auth login`: base64 of nonce (12 bytes), ciphertext and tag (16).

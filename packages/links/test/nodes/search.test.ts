@@ -198,7 +198,7 @@ test('X5: pages by cursor and by offset have the results of one long page, with 
   for (const query of ['q=color+pages&tag=press', 'tag=press']) {
     const all = namesIn(await home.search(`${query}&limit=100`))
     const paged: string[] = []
-    for (let cursor = ''; cursor !== undefined; ) {
+    for (let cursor = ''; cursor !== undefined;) {
       const page = await home.search(`${query}&limit=7&cursor=${cursor}`)
       paged.push(...namesIn(page))
       assert.equal(page.has_more, paged.length < 36)

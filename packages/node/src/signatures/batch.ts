@@ -29,7 +29,7 @@ export const packChecks = (checks: readonly Check[]): Uint8Array => {
 export const unpackChecks = (batch: Uint8Array, verify: (check: Check) => boolean): boolean[] => {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.length)
   const answers: boolean[] = []
-  for (let at = 0; at < batch.length; ) {
+  for (let at = 0; at < batch.length;) {
     const end = at + HEAD_BYTES + view.getUint32(at)
     const publicKey = batch.subarray(at + LENGTH_BYTES, at + LENGTH_BYTES + KEY_BYTES)
     const signature = batch.subarray(at + LENGTH_BYTES + KEY_BYTES, at + HEAD_BYTES)

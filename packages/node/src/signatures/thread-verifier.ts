@@ -66,7 +66,7 @@ export class ThreadVerifier implements Verifier {
   }
 
   async stop(): Promise<void> {
-    // Node.js 24 can abort the whole process if a thread is ended while it loads a module, as after a start that fails at once.
+    // Node.js can abort the whole process if a thread is ended while it loads a module, as after a start that fails at once.
     this.#thread.ref()
     await this.ready
     await this.#thread.terminate()

@@ -126,7 +126,7 @@ const fullPage = <T>(
   read: (ids: readonly EntityId[]) => readonly T[],
 ): T[] => {
   const page: T[] = []
-  for (let at = start; at < end && page.length < limit; ) {
+  for (let at = start; at < end && page.length < limit;) {
     const found = ids.slice(at, Math.min(end, at + limit - page.length))
     page.push(...read(found))
     at += found.length

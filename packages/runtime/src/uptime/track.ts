@@ -62,7 +62,7 @@ export const periodsOf = (
   const endOf = (changes: readonly number[], next: number): number =>
     next < changes.length ? timeOf(changes[next] ?? 0) : Number.POSITIVE_INFINITY
   let [next, nextOwn] = [0, 0]
-  for (let fromMs = sinceMs; fromMs < nowMs; ) {
+  for (let fromMs = sinceMs; fromMs < nowMs;) {
     while (endOf(track, next) <= fromMs) next++
     while (endOf(own, nextOwn) <= fromMs) nextOwn++
     const toMs = Math.min(nowMs, endOf(track, next), endOf(own, nextOwn))

@@ -86,7 +86,7 @@ export class WordVectors {
   /** The longest known pieces from the left on. */
   #cut(word: string): readonly number[] {
     const pieces: number[] = []
-    for (let start = 0; start < word.length; ) {
+    for (let start = 0; start < word.length;) {
       let end = Math.min(word.length, start + this.#longest)
       let piece = this.#piece(word, start, end)
       while (piece === undefined && end > start + 1) {

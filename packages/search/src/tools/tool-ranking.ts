@@ -94,7 +94,7 @@ export class ToolRanking {
 
   /** Yields the matches, best first. */
   *[Symbol.iterator](): Generator<RankedTool> {
-    for (let most = greatest(this.#scores); most > 0; ) {
+    for (let most = greatest(this.#scores); most > 0;) {
       const least = Math.ceil(BAND * most)
       yield* this.#within(least, most).sort(compare)
       most = greatest(this.#scores, least - 1)

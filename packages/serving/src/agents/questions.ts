@@ -4,8 +4,7 @@ import { Refused } from '@rollcall/upstream'
 import { type Part, wordIn } from './parts.ts'
 
 export type Question =
-  | { readonly of: 'adk'; readonly id: string; readonly name: string }
-  | { readonly of: 'strands'; readonly id: string }
+  { readonly of: 'adk'; readonly id: string; readonly name: string } | { readonly of: 'strands'; readonly id: string }
 
 const QUESTIONS_MAX = 100
 const CONFIRMATION = 'adk_request_confirmation'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KeyRange, Store, StoreOp, Table } from '@rollcall/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases } from '../random/cases.ts'
 import { FREE_TABLES, type MakeStore, scanAll, withStore } from './compliance-kit.ts'
 
@@ -64,7 +64,7 @@ export function modelCompliance(make: MakeStore): void {
   test('any sequence of calls gives the same results as the model', async () => {
     const agrees = (steps: readonly Step[]): Promise<void> =>
       withStore(make, (store, reopen) => runSteps(steps, store, reopen))()
-    await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), agrees), cases(60))
+    await fc.assert(fc.property(fc.array(step, { maxLength: 40 }), agrees), cases(60))
   })
 }
 

@@ -77,7 +77,7 @@ abstract class PlainSession implements Carrier {
   }
 
   #read(message: Buffer): boolean {
-    for (let at = 0; at < message.length; ) {
+    for (let at = 0; at < message.length;) {
       const frame = frameAt(message, at)
       if (frame === undefined || !this.#take(frame)) return false
       at += HEAD_BYTES + frame.data.length

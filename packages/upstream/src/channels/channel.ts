@@ -87,7 +87,7 @@ export const untilAborted = <T>(signal: AbortSignal, work: Promise<T>): Promise<
     void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
   })
 
-/** Runs work with a controller that follows the signals. `AbortSignal.any` of Node 20 would leave a reference on each of them. */
+/** Runs work with a controller that follows the signals. They would keep a signal of `AbortSignal.any` alive while it has a listener. */
 export const following = async <T>(
   signals: readonly AbortSignal[],
   work: (ending: AbortController) => Promise<T>,

@@ -1,4 +1,4 @@
-/** Reads and writes server-sent events. Unlike a client's parser, it keeps ids, comments and `retry`, which the caller needs. */
+/** Reads and writes server-sent events. Unlike `eventsource-parser`, it keeps all lines of an event as written, to pass them on. */
 import { Lines, parseMcpMessage } from '@rollcall/protocol'
 import { MESSAGE_BYTES_MAX, type Part, tooMuch } from './channel.ts'
 

@@ -3,7 +3,7 @@
  * ports such as 6000 and 10080, and fails on 16 KiB of response headers.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { pipeline, type Readable, type Transform } from 'node:stream'
+import { pipeline, Readable, type Transform } from 'node:stream'
 import { createBrotliDecompress, createUnzip } from 'node:zlib'
 import { CLIENT_VERSION, EndpointFault } from '@rollcall/client'
 import { tooMuch } from '../channels/channel.ts'
@@ -64,7 +64,7 @@ export class PlainResponse {
   #pieces(): AsyncIterable<string> | readonly string[] {
     const body = this.#body
     if (body !== this.#message || !this.#message.complete || body.destroyed) return body.setEncoding('utf8')
-    // Without a size, Node 26 returns only the first chunk.
+    // Without a size, `read` returns only the first chunk.
     const bytes: Buffer | null = body.read(body.readableLength)
     body.resume()
     return bytes === null ? [] : [bytes.toString()]
@@ -125,16 +125,6 @@ export const plainFetch = async (
   throw new EndpointFault(`answered ${response.status}`)
 }
 
-/** `Readable.toWeb` of Node 20 throws an uncaught error if data follows a cancellation. */
-export const webStreamOf = (body: Readable): ReadableStream<Uint8Array> => {
-  const chunks = body[Symbol.asyncIterator]()
-  return new ReadableStream({
-    pull: async (stream) => {
-      const { done, value } = await chunks.next()
-      if (done) stream.close()
-      else stream.enqueue(value)
-    },
-    // undici reports the end of an unread body as an error.
-    cancel: () => void body.on('error', () => undefined).destroy(),
-  })
-}
+export const webStreamOf = (body: Readable): ReadableStream<Uint8Array> =>
+  // undici reports the end of an unread body as an error.
+  Readable.toWeb(body.on('error', () => undefined)) as ReadableStream<Uint8Array>

@@ -1,6 +1,6 @@
 /** Starts the commands that owners name. */
 import type { ChildProcess, SpawnOptions } from 'node:child_process'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { variablesOf } from './environment.ts'
 
 /**

@@ -19,7 +19,7 @@ export const cleanUpLogins = async (
 ): Promise<void> => {
   const { clock, tunnels, emit } = shared
   // Each end counts once. A watcher whose clock is behind would otherwise keep ending the sessions of a new login.
-  const handled = new LruMap<string, unknown>(HANDLED_MAX)
+  const handled = new LruMap<string, number>(HANDLED_MAX)
   while (!signal.aborted) {
     const sinceMs = clock.wallMs() - UNUSED_MS
     for (const one of store?.all() ?? [])
@@ -35,8 +35,8 @@ export const cleanUpLogins = async (
           if (Number(ended[one.saved.caller]) > one.saved.endedAtMs)
             await store?.end(one, 'the person who connected it has lost their access to rollcall')
         for (const [caller, atMs] of Object.entries(ended)) {
-          if (handled.get(caller) === atMs) continue
-          handled.set(caller, atMs)
+          if (handled.get(caller) === Number(atMs)) continue
+          handled.set(caller, Number(atMs))
           for (const pool of tunnels.pools)
             pool.tell({ kind: 'caller_ended', agoMs: clock.wallMs() - Number(atMs) }, caller)
         }

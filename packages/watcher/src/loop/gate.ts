@@ -1,32 +1,23 @@
-/** Limits how many tasks run at once. */
-export class Gate {
-  #free: number
-  readonly #patienceMs: number | undefined
-  readonly #waiting: (() => void)[] = []
+import pLimit from 'p-limit'
 
-  /** @param patienceMs after this time a task no longer counts, so that servers that hang delay no others. */
-  constructor(width: number, patienceMs?: number) {
-    this.#free = width
-    this.#patienceMs = patienceMs
-  }
+export type Gate = <T>(task: () => Promise<T>) => Promise<T>
 
-  async pass<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free--
-    else await new Promise<void>((enter) => this.#waiting.push(enter))
-    let hasLeft = false
-    const leave = (): void => {
-      if (hasLeft) return
-      hasLeft = true
-      const next = this.#waiting.shift()
-      if (next === undefined) this.#free++
-      else next()
-    }
-    const timer = this.#patienceMs === undefined ? undefined : setTimeout(leave, this.#patienceMs)
+/** Limits how many tasks run at once. After `patienceMs` a task no longer counts, so that servers that hang delay no others. */
+export const patientGate = (width: number, patienceMs: number): Gate => {
+  const limit = pLimit(width)
+  return async (task) => {
+    const entered = Promise.withResolvers<void>()
+    const left = Promise.withResolvers<void>()
+    void limit(() => {
+      entered.resolve()
+      return left.promise
+    })
+    await entered.promise
+    using _timer = setTimeout(left.resolve, patienceMs)
     try {
       return await task()
     } finally {
-      clearTimeout(timer)
-      leave()
+      left.resolve()
     }
   }
 }

@@ -287,7 +287,7 @@ export class Observer {
   }
 
   #timed(check: () => Promise<CheckResult>): Promise<[CheckResult, { silentMs: number }]> {
-    return this.#shared.checks.pass(async () => {
+    return this.#shared.checks(async () => {
       const startMs = performance.now()
       const result = await check()
       // Timers can fire a moment before their time.
@@ -298,7 +298,7 @@ export class Observer {
   async #read(probe: Probe, signal: AbortSignal): Promise<Detection> {
     this.#times.onStart()
     const { logins } = this.#listener
-    let found = await this.#shared.readings.pass(() =>
+    let found = await this.#shared.readings(() =>
       dependsOnCaller(logins) ? readWithLogin(probe, logins, signal) : probe.read(signal),
     )
     if (signal.aborted) {

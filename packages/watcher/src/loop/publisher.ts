@@ -206,7 +206,7 @@ export class Publisher implements Member {
     const { signal } = this.#stop
     const { clock } = this.#shared
     await this.#after
-    for (let failures = 0; this.#isDue && !signal.aborted; ) {
+    for (let failures = 0; this.#isDue && !signal.aborted;) {
       this.#wake = new AbortController()
       const heldMs = this.#notBeforeMs - clock.monotonicMs()
       if (heldMs > 0) {

@@ -8,7 +8,7 @@ import {
   type TokenOptions,
 } from '@rollcall/client'
 import type { Signer } from '@rollcall/protocol'
-import { Gate } from './gate.ts'
+import pLimit from 'p-limit'
 
 export type RegistryOptions = Omit<ClientOptions, 'signer' | 'clock'> & Pick<TokenOptions, 'adminToken'>
 
@@ -26,7 +26,7 @@ const REQUESTS_MAX = 16
 
 export class Registry {
   readonly #options: RegistryOptions
-  readonly #gate = new Gate(REQUESTS_MAX)
+  readonly #limit = pLimit(REQUESTS_MAX)
   #urls: readonly string[]
 
   constructor(options: RegistryOptions) {
@@ -70,7 +70,7 @@ export class Registry {
 
   /** Runs the requests when it is their turn. */
   pass<T>(sender: { readonly registry: string }, requests: () => Promise<T>): Promise<T> {
-    return this.#gate.pass(async () => {
+    return this.#limit(async () => {
       const result = await requests()
       const { registries } = this.#options
       // A token must not go to a URL that a node has announced.

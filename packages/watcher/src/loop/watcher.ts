@@ -14,7 +14,7 @@ import { Exposures } from '../offers/exposures.ts'
 import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
 import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'
-import { Gate } from './gate.ts'
+import { patientGate } from './gate.ts'
 import { Presence } from './presence.ts'
 import { REFRESH_MS } from './reading-times.ts'
 import { Registry, type RegistryOptions } from './registry.ts'
@@ -114,8 +114,8 @@ export class Watcher {
       callableIn: init.callableIn ?? [],
       loginsIn: init.loginsIn ?? [],
       logins: init.loginFiles && new LoginStore(init.loginFiles, this.#warn),
-      readings: new Gate(READINGS_MAX, PATIENCE_MS),
-      checks: new Gate(CHECKS_MAX, PATIENCE_MS),
+      readings: patientGate(READINGS_MAX, PATIENCE_MS),
+      checks: patientGate(CHECKS_MAX, PATIENCE_MS),
       takeStream: () => this.#takeStream(),
       defaults: {
         intervalMs: () => Math.max(INTERVAL_MS, size() * PER_CHECK_MS),

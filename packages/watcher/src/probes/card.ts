@@ -29,7 +29,7 @@ export const findCard = async (request: EndpointRequest, isCard: (json: JsonObje
       if (asksForLogin(response.status) || response.status >= 500) result = resultOfStatus(request.url, response.status)
       continue
     }
-    const card = parseJsonObject(await boundedText(response, signal))
+    const card = parseJsonObject(await boundedText(response))
     if (card !== undefined && isCard(card) && (!place.isShared || describesAgentAt(card, request.url)))
       return { result: ANSWERS, found: { card, url } }
   }

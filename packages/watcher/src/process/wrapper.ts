@@ -55,10 +55,7 @@ export class Wrapper {
 
   /** @throws the error with which the registry refused the first registration, or that of `Child.start`. */
   async run(): Promise<WrapperEnd> {
-    let finish = (_: End): void => undefined
-    const ended = new Promise<End>((resolve) => {
-      finish = resolve
-    })
+    const { promise: ended, resolve: finish } = Promise.withResolvers<End>()
     const signals = this.#init.child === undefined ? OWN_SIGNALS : forwardableSignals()
     const release = onSignals(signals, (signal) => this.#onSignal(signal, finish))
     try {

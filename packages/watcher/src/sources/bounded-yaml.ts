@@ -1,6 +1,6 @@
 /**
  * Reads YAML, and stops at the first value beyond a limit. It adds up sizes while js-yaml reads, so it expands no alias.
- * The package `yaml` takes ten times as long, and its syntax tree takes over 50 times the size of the file.
+ * Only version 4 of js-yaml reports each value as it reads (decision 036).
  */
 import { load, type State, YAMLException } from 'js-yaml'
 import { EXCESS, FILE_LIMITS, TextError } from './file-limits.ts'
@@ -30,8 +30,17 @@ interface Frame extends Size {
   readonly level: number
   children: number
   last: unknown
+  lastEnd: number
   /** Where the keys or the items start, down to the level of a service. */
   offsets: Map<string | number, number> | undefined
+}
+
+/** Where a list or mapping is written. */
+export interface Span {
+  /** Spaces, comments and an anchor may come first. */
+  readonly start: number
+  /** The end of its last value, or 0 if it has none. After a block, this includes the spaces and comments that follow. */
+  readonly lastEnd: number
 }
 
 export class BoundedYaml {
@@ -67,9 +76,21 @@ export class BoundedYaml {
 
   /** Returns where an entry of the top, of one of its members or of a service is written. */
   offsetOf(path: readonly (string | number)[]): number | undefined {
-    let parent = this.top
-    for (const step of path.slice(0, -1)) parent = isCollection(parent) ? parent[step] : undefined
-    return this.#closed.get(parent)?.offsets?.get(path.at(-1) ?? '')
+    return this.#frameAt(path.slice(0, -1))?.offsets?.get(path.at(-1) ?? '')
+  }
+
+  /** Returns where a member of the top or a service is written. Returns undefined for a scalar or an alias. */
+  spanOf(path: readonly (string | number)[]): Span | undefined {
+    const frame = this.#frameAt(path)
+    const isOwn = frame !== undefined && frame.offset >= (this.offsetOf(path) ?? Infinity)
+    // js-yaml adds a line break to a text that ends without one.
+    return isOwn ? { start: frame.offset, lastEnd: Math.min(frame.lastEnd, this.#text.length) } : undefined
+  }
+
+  #frameAt(path: readonly (string | number)[]): Frame | undefined {
+    let value = this.top
+    for (const step of path) value = isCollection(value) ? value[step] : undefined
+    return this.#closed.get(value)
   }
 
   /** Returns the expanded size of the top or of one of its members. */
@@ -83,7 +104,7 @@ export class BoundedYaml {
       throw new TextError(offset, 'a second document starts here; expected one')
     // js-yaml first takes a value for the key of a mapping, so a first child may be its parent once more.
     const level = parent === undefined ? 0 : parent.level + Math.min(parent.children, 1)
-    this.#open.push({ offset, level, chars: 0, depth: 0, children: 0, last: undefined, offsets: undefined })
+    this.#open.push({ offset, level, chars: 0, depth: 0, children: 0, last: undefined, lastEnd: 0, offsets: undefined })
   }
 
   #onClose(state: Closing): void {
@@ -101,6 +122,7 @@ export class BoundedYaml {
     parent.chars += chars
     parent.depth = Math.max(parent.depth, depth)
     parent.last = state.result
+    parent.lastEnd = state.position
     const refuse = (excess: string): TextError => new TextError(state.position - 1, excess)
     if (++parent.children > FILE_LIMITS.childrenMax) throw refuse(EXCESS.childrenMax)
     if (frame.last !== state.result && ++this.#values > FILE_LIMITS.valuesMax) throw refuse(EXCESS.valuesMax)

@@ -17,6 +17,7 @@ const JOINED = ['labels', 'headers', 'env']
 type Path = readonly (string | number)[]
 
 export interface ServicesFile {
+  readonly yaml: BoundedYaml
   /** The services as written, with their defaults and without. */
   readonly entries: readonly { readonly written: JsonObject; readonly own: JsonObject; readonly path: Path }[]
   /** Completes a service with the defaults of the file. */
@@ -105,7 +106,7 @@ const outlineOf = (yaml: BoundedYaml, errorAt: ServicesFile['errorAt']): Service
     return { ...defaults, ...own, ...Object.fromEntries(both) }
   }
   const entries = owns.map((own, at) => ({ written: withDefaults(own), own, path: services[at]?.path ?? [] }))
-  return { entries, withDefaults, errorAt }
+  return { yaml, entries, withDefaults, errorAt }
 }
 
 /** Returns the mappings of which each service gets a copy, also if they come from an anchor. */

@@ -107,7 +107,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     )
   const send = (line) => line && process.stdout.write(`${line}\n`)
   const answer = byHand(env, send)
-  // The readline of Node 24 also ends a line at U+2028, which JSON allows inside a string.
+  // The readline of Node also ends a line at U+2028, which JSON allows inside a string.
   let rest = ''
   for await (const piece of process.stdin.setEncoding('utf8')) {
     const lines = (rest + piece).split('\n')

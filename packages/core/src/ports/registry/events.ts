@@ -36,12 +36,7 @@ export type TransitionReason =
   | 'revoked'
 /** Changes of the holder of a handle or name (N1). `*_lost`: an older claim took it from this claimant. */
 export type ClaimEventKind =
-  | 'handle_claimed'
-  | 'handle_lost'
-  | 'handle_released'
-  | 'name_registered'
-  | 'name_lost'
-  | 'name_released'
+  'handle_claimed' | 'handle_lost' | 'handle_released' | 'name_registered' | 'name_lost' | 'name_released'
 
 export interface RegistryEvent {
   readonly cursor: string

@@ -64,7 +64,7 @@ export class Retransmission {
 
   /** Requests the messages in several answers and processes them. Resolves with the number that the origin had. */
   async #retrieve(origin: NodeId, run: number, from: number, to: number): Promise<number> {
-    for (let next = from; next <= to; ) {
+    for (let next = from; next <= to;) {
       const messages = await this.#ask(origin, run, next, to)
       if (messages.length === 0) return next - from
       for (const message of messages) await this.#init.receive(message)

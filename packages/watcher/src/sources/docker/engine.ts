@@ -71,19 +71,15 @@ export class DockerEngine {
 
   async #json(path: string, signal: AbortSignal): Promise<Json> {
     const answer = await this.#open(path, signal)
-    const timer = setTimeout(() => answer.destroy(new Error('the answer does not end')), ANSWER_MS)
-    try {
-      const chunks: Buffer[] = []
-      let bytes = 0
-      for await (const chunk of answer) {
-        bytes += chunk.length
-        if (bytes > ANSWER_BYTES_MAX) throw new Error('the answer is too large')
-        chunks.push(chunk)
-      }
-      return JSON.parse(Buffer.concat(chunks).toString())
-    } finally {
-      clearTimeout(timer)
+    using _timer = setTimeout(() => answer.destroy(new Error('the answer does not end')), ANSWER_MS)
+    const chunks: Buffer[] = []
+    let bytes = 0
+    for await (const chunk of answer) {
+      bytes += chunk.length
+      if (bytes > ANSWER_BYTES_MAX) throw new Error('the answer is too large')
+      chunks.push(chunk)
     }
+    return JSON.parse(Buffer.concat(chunks).toString())
   }
 
   #open(path: string, signal: AbortSignal): Promise<IncomingMessage> {

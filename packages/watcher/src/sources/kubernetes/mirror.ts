@@ -50,7 +50,7 @@ export class Mirror<T> {
   /** Returns the version of the list. */
   async #list(signal: AbortSignal): Promise<string> {
     const items = new Map<string, T>()
-    for (let next = ''; ; ) {
+    for (let next = ''; ;) {
       const page = await this.#api.list(this.#resource, next, signal)
       for (const object of page.items) put(items, object, this.#pick(object))
       next = page.next
