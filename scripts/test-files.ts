@@ -37,7 +37,6 @@ const LONG_RUN = [
   // These install the tarballs or upgrade releases, and so matter most before a release.
   'test/e2e/published.test.ts',
   'test/releases/membership.test.ts',
-  'test/releases/rolling-upgrade-older.test.ts',
   'test/releases/watchers.test.ts',
 ]
 
@@ -138,6 +137,7 @@ const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
   { path: 'test/clients/relay.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/e2e/tutorial.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/e2e/way-out.test.ts', reason: /^network namespaces are not available$/ },
+  { path: 'test/releases/manual.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/nemesis/short-run.test.ts', reason: /^network namespaces need root on Linux$/ },
 ]
 

@@ -1,6 +1,5 @@
 /**
  * Reporter for `node:test` that sends each result to the parent process, as defined by `Report` in test-process.ts.
- * Plain JavaScript, because Node 20 loads reporters before TypeScript support.
  */
 
 import { existsSync, readFileSync } from 'node:fs'

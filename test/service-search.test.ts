@@ -108,7 +108,7 @@ test('O7, F1e: search selects by version, labels, tags and service, and puts sus
   for (const labels of [['zone:a,b'], { zone: 'a,b' }])
     assert.deepEqual((await post({ labels })).results.map(portOf), [2])
   for (const query of ['label=:prod', 'group=owner'])
-    assert.deepEqual((await get(`/v1/search?${query}`)).ignored_fields, [query.split('=')[0]])
+    assert.equal((await fetch(`${url}/v1/search?${query}`)).status, 422)
 })
 
 test('F1e: an entity becomes suspect and recovers without being indexed again', async (t) => {

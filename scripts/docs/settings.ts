@@ -57,8 +57,7 @@ const withFields = (setting: Setting): readonly Setting[] => [
   ),
 ]
 
-const sectionOf = (setting: Setting): string =>
-  setting.deprecated ? 'Deprecated' : setting.key.slice(0, setting.key.indexOf('.'))
+const sectionOf = (setting: Setting): string => setting.key.slice(0, setting.key.indexOf('.'))
 
 const section = (title: string, settings: readonly Setting[]): string =>
   `## ${title}\n\n${table(['setting', 'default', 'meaning', 'values'], settings.flatMap(withFields).map(rowOf))}`

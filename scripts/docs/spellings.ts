@@ -15,16 +15,12 @@ These work in the file, in variables and in \`--set\`. In TOML, all but numbers,
 | mesh address   | a multiaddr, \`HOST:PORT\`, \`ws://HOST:PORT\`, \`wss://HOST\`                         | \`http://HOST:PORT\`   |
 | URL, origin    | with or without a final slash; \`HOST:PORT\` means http, or https for 443 and 8443 | \`example.org\`        |
 
-Quotes around a value, as \`docker run --env-file\` leaves them, are ignored. A password in a URL is removed from a setting
-with a warning. \`--registry\` and \`rollcall context add\` refuse it.
+Quotes around a value, as \`docker run --env-file\` leaves them, are ignored. A URL with a password is refused.
 
 ### Paths
 
 \`~\` is the home directory in every path. A path with a control character, a stray quote or an environment variable such as \`$HOME\` is
 refused. Write Windows paths in single quotes in TOML: in \`"C:\\rollcall"\`, \`\\r\` is a control character.
-
-If a file or a directory with content exists under the literal name, such as \`./~/data\`, it stays in use. A warning then
-says where to move it.
 
 ### Variables
 

@@ -189,18 +189,6 @@ test('a thief who has removed the node cannot prevent its review, which may take
   )
 })
 
-test('a key that derives from mesh.psk_file is replaced, and the setting does not bring it back', async () => {
-  const file = join(folder, 'swarm.key')
-  writeFileSync(file, `/key/swarm/psk/1.0.0/\n/base16/\n${'7'.repeat(64)}\n`)
-  const at = await machines.add('shared-secret', undefined, [`mesh.psk_file=${file}`])
-  await at.ready()
-  const key = await machines.rekey(`--set mesh.psk_file=${file}`, { at })
-  await (await at.handOver(key)).ready()
-  await machines.refused(`team create late --set mesh.psk_file=${file}`, { at }, /another cluster/)
-  await machines.done('team create late', { at, key })
-  await at.stop()
-})
-
 test('a running node takes no decision that claims a new key, even from the holder of the present one', async () => {
   await reset()
   await (await a.start()).ready()
@@ -238,9 +226,6 @@ for (const release of ['b0feae96', '0.2.0', '0.3.0', '0.4.0'])
     const stored = new Machines(unpacked)
     const node = await stored.add('n1')
     await node.ready()
-    // Its former peers would have to be upgraded first.
-    for (const { id, self } of node.node.registry.cluster.view().nodes)
-      if (!self) await stored.done(`cluster remove ${id}`, { key: node.data })
     let key = node.data
     for (let count = 0; count < 2; count++) {
       const earlier = key

@@ -54,18 +54,9 @@ export class LocalCluster {
     return { code, stdout: printed.stdout.trim(), stderr: printed.stderr }
   }
 
-  /** A node that has just joined reports its features a moment later. */
-  async #decide(line: string) {
-    const { value } = await until(30_000, 'known features', async () => {
-      const result = await this.command(line)
-      return !result.stderr.includes('feature_unavailable') && result
-    })
-    return value
-  }
-
   /** Mints a token of the cluster, and resolves when every node has it. */
   async mint(options: string): Promise<string> {
-    const { code, stdout, stderr } = await this.#decide(`token mint --cluster --json ${options}`)
+    const { code, stdout, stderr } = await this.command(`token mint --cluster --json ${options}`)
     assert.equal(code, 0, stderr)
     const { id, token } = JSON.parse(stdout)
     await until(10_000, 'the token on every node', async () =>
@@ -76,7 +67,7 @@ export class LocalCluster {
 
   /** Creates a team, and returns a function that mints its tokens. */
   async team(name: string, options = '') {
-    const created = await this.#decide(`team create ${name} ${options}`.trim())
+    const created = await this.command(`team create ${name} ${options}`.trim())
     assert.equal(created.code, 0, created.stderr)
     return async (more = ''): Promise<string> => {
       const line = [`team token ${name} --json`, options, more].filter(Boolean).join(' ')

@@ -8,18 +8,15 @@ import { after, test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SingleNodeAgent } from '../e2e/support/beating.ts'
 import { freePort } from '../e2e/support/free-port.ts'
-import { Cluster, NodeProcess } from '../e2e/support/node-process.ts'
+import { Cluster } from '../e2e/support/node-process.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
-import { builtRelease } from '../releases/build-release.ts'
-import { RELEASES } from '../releases/releases.ts'
 import { LocalCluster } from './local-cluster.ts'
 import { eventually, operatorOf, statusAt } from './policy-support.ts'
 
 const PRIVATE = '[access]\nread = "token"\n[teams.covert-team]\n'
-const older = await builtRelease(RELEASES.find(({ name }) => name === '0.4.0').commit)
 const cluster = await Cluster.start(1, ['limits.reads_per_address_per_minute=0'])
 const [first, known] = [cluster.node(0), new ZyndAgent('guessed')]
-const { run, done, apply, applied } = operatorOf(cluster.keyFile, () => first)
+const { done, apply, applied } = operatorOf(cluster.keyFile, () => first)
 await known.register(first.url, { entity_url: 'http://127.0.0.9:5000/covert', tags: ['mcp', 'covert'] })
 const beating = new SingleNodeAgent(known, first)
 after(() => Promise.all([beating.stop(), cluster.stop()]))
@@ -33,8 +30,8 @@ const paths = (await sample.start('sample', [])).routes
 await sample.clear()
 
 const place = async () => ({ http: `127.0.0.1:${await freePort()}`, dns: `127.0.0.1:${await freePort()}` })
-const add = ({ http, dns }, { settings = [], program } = {}) =>
-  cluster.add({ http, program, join: [first.mesh], settings: [`dns.listen=${dns}`, ...settings] })
+const add = ({ http, dns }, { settings = [] } = {}) =>
+  cluster.add({ http, join: [first.mesh], settings: [`dns.listen=${dns}`, ...settings] })
 let registered = 0
 
 /** Asks on every surface while `work` runs, and once more afterwards. New entities keep coming. Returns the surfaces that gave any away. */
@@ -99,17 +96,6 @@ test('before the policy, the stranger finds the entities', async () => {
   await done(`backup ${backup} --data ${cluster.node(1).dataDir}`)
 })
 
-test('P10: the first apply changes nothing while a member runs an older program', async () => {
-  const old = await add(await place(), { program: older })
-  await old.ready()
-  await eventually('the refusal', async () =>
-    /not all nodes support a policy.*node-2/.test((await apply(PRIVATE)).stderr),
-  )
-  assert.deepEqual([await statusAt(first, '/v1/services'), await done('team list -q')], [200, ''])
-  await old.kill()
-  await done('cluster remove node-2')
-})
-
 test('P9: a node that was down during the first apply gives nothing away', async () => {
   await eventually('the policy', async () => (await apply(PRIVATE)).code === 0)
   assert.deepEqual(await leaksDuring(at, async () => (await cluster.node(1).start()).ready()), [])
@@ -140,23 +126,3 @@ for (const mode of ['full', 'edge'])
     )
     await cluster.nodes.at(-1).kill()
   })
-
-test('P10: nor does a node of 0.4.0 that is invited later, and that program refuses the store of a new one', async () => {
-  const own = await place()
-  const refused = async () => {
-    const old = await add(own, { program: older })
-    await eventually('its reason', async () => /upgrade this node/.test(await (await fetch(`${old.url}/ready`)).text()))
-    const enough = registered + 20
-    await eventually('further gossip', () => registered > enough)
-  }
-  assert.deepEqual(await leaksDuring(own, refused), [])
-  const token = await done('token mint --cluster --scope search -q')
-  await eventually('the warning', async () =>
-    /is refused: .* does not support a policy/.test(JSON.stringify(await run('status', { token }))),
-  )
-  await cluster.node(1).kill()
-  await assert.rejects(
-    new NodeProcess({ name: 'old', dataDir: cluster.node(1).dataDir, settings: [], join: [], program: older }).start(),
-    /newer|schema version 6/,
-  )
-})

@@ -1,22 +1,20 @@
 /** Builds the checkout and releases as the bundles that users install. */
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { repoRoot } from '../../scripts/repo.ts'
 import { buildRelease } from '../releases/build-release.ts'
-import { RELEASES } from '../releases/releases.ts'
+import { RELEASE } from '../releases/release.ts'
 
-/** Takes the version of a release, or any commit. Of the two 0.1.0, the version means the later one. */
-const commitOf = (text: string): string => RELEASES.findLast(({ version }) => version === text)?.commit ?? text
+/** Takes the version of the latest release, or any commit. */
+const commitOf = (text: string): string => (text === RELEASE.version ? RELEASE.commit : text)
 
 const STAGE = 'scripts/pack/program.ts'
 
-/** Bundles a built tree with its own script, and returns the command. A commit without that script runs as it is. */
+/** Bundles a built tree with its own script, and returns the command. */
 const bundle = async (root: string, target: string): Promise<string> => {
-  if (!existsSync(join(root, STAGE))) return join(root, 'packages/cli/bin/rollcall.js')
   await mkdir(target)
   const script = `await (await import('./${STAGE}')).stageProgram(process.argv[1])`
   await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script, target], {
@@ -31,7 +29,7 @@ export const withBundle = async <T>(version: string, work: (command: string) => 
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-bundle-'))
   try {
     const source = version === '.' ? repoRoot : join(folder, 'source')
-    if (source !== repoRoot) await buildRelease(commitOf(version), source, 'locked')
+    if (source !== repoRoot) await buildRelease(commitOf(version), source)
     return await work(await bundle(source, join(folder, 'bundle')))
   } finally {
     await rm(folder, { recursive: true, force: true })
@@ -58,7 +56,7 @@ export const withBothTrees = async <T>(
 ): Promise<T> => {
   const root = await mkdtemp(join(tmpdir(), 'rollcall-bench-tree-'))
   try {
-    await buildRelease(commitOf(version), root, 'locked')
+    await buildRelease(commitOf(version), root)
     for (const path of INSIDE) await cp(join(repoRoot, path), join(root, path))
     return await work([
       { name: 'checkout', root: repoRoot },

@@ -86,11 +86,6 @@ scrape_configs:
   }
   const text = await metricsText(cluster.node(0).url)
   assert.match(text, /^rollcall_peer_last_seen_seconds\{peer="node-1",peer_id="\w+"\} /m)
-  // The deprecated quantiles break a naming convention of promtool. Prometheus stores them all the same.
-  const lag = 'rollcall_event_loop_lag_seconds'
-  const quantiles = await (await fetch(`http://127.0.0.1:${port}/api/v1/query?query=${lag}{quantile="0.99"}`)).json()
-  assert.notEqual(quantiles.data.result.length, 0)
-  const input = text.replaceAll(new RegExp(`^${lag}\\{quantile=.*\\n`, 'gm'), '')
-  const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' })
   assert.deepEqual([status, stdout, stderr], [0, '', ''])
 })

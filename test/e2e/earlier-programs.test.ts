@@ -230,18 +230,21 @@ Client("${url}", Key.generate()).ensure("python-types", transport={"type": "http
   assert.match(printed, /^transport is not a string.*\n$/)
 })
 
-test('a search ignores and names an invalid filter that release 0.1.0 did not know', async () => {
-  const { entity } = await newClient().ensure({ name: 'filtered', version: '2' })
-  const invalid = { version: 1, labels: { replicas: 3 }, all_tags: [1], tool: ['a'], service: {}, group: 'team' }
-  const search = (fields: JsonObject) =>
-    call(`${url}/v1/search`, { method: 'POST', body: JSON.stringify({ name: 'filtered', status: 'any', ...fields }) })
-  const { status, body } = await search(invalid)
-  assert.deepEqual([status, body.total_found, body.ignored_fields], [200, 1, Object.keys(invalid)])
-  assert.match(String(body.warnings), /invalid version: expected a string; it was ignored/)
-  assert.match(JSON.stringify(body.results), new RegExp(entity.entity_id))
-  assert.equal((await search({ ...invalid, version: '1' })).body.total_found, 0)
-  assert.equal((await search({ tags: [1] })).status, 422)
-  assert.match(String((await call(`${url}/v1/search?group=team`)).body.warnings), /^invalid group/)
+test('a search refuses an invalid filter, and names it', async () => {
+  const invalid = {
+    version: 1,
+    labels: { replicas: 3 },
+    all_tags: [1],
+    tags: [1],
+    tool: ['a'],
+    service: {},
+    group: 'team',
+  }
+  for (const [name, value] of Object.entries(invalid)) {
+    const { status, body } = await call(`${url}/v1/search`, { method: 'POST', body: JSON.stringify({ [name]: value }) })
+    assert.equal(status, 422, name)
+    assert.match(JSON.stringify(body), new RegExp(name))
+  }
 })
 
 test('only a transport of MCP makes an entity an MCP server', async () => {

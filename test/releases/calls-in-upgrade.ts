@@ -11,8 +11,8 @@ import { ManyServers } from '../e2e/support/many-servers.ts'
 import { killWithThisProcess, type NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { get } from './fixture.ts'
-import type { Release } from './releases.ts'
 import { GUARDED_SERVICES, startRules } from './rules-in-upgrade.ts'
+import { SteadyCaller } from './steady-caller.ts'
 
 const TEAM = 'billing'
 
@@ -21,15 +21,14 @@ export interface CallingTeam {
   readonly ids: readonly string[]
   /** Expects that the team can write and call, and that its key alone cannot write. `upgraded` has just restarted. */
   assertWorks(upgraded: NodeProcess): Promise<void>
-  /** Restarts the watcher that holds logins on this checkout. Releases before 0.4.0 have none. */
-  readonly upgradeWatcher: (() => Promise<void>) | undefined
+  /** Expects that no call has had a wrong answer, and restarts the watcher that holds logins on this checkout. */
+  finish(): Promise<void>
 }
 
 /** Expects that the first node has the cluster key. */
 export const startCallingTeam = async (
   t: TestContext,
   nodes: readonly NodeProcess[],
-  { storeFormat }: Release,
   oldProgram: string,
   folder: string,
 ): Promise<CallingTeam> => {
@@ -51,9 +50,13 @@ export const startCallingTeam = async (
     return value.stdout.trim()
   }
 
-  await until(60_000, 'the feature of teams', () =>
-    run(oldProgram, ['team', 'create', TEAM, '--data', founder.dataDir], founder),
+  const asOperator = ['--data', founder.dataDir]
+  const policyFile = join(folder, 'policy.toml')
+  writeFileSync(policyFile, `[log]\ncalls = true\n[teams.${TEAM}]\n`)
+  await until(60_000, 'the features of all nodes', () =>
+    run(oldProgram, ['cluster', 'apply', policyFile, ...asOperator], founder),
   )
+  const policy = await run(oldProgram, ['cluster', 'export', ...asOperator], founder)
   const token = await run(oldProgram, ['team', 'token', TEAM, '--data', founder.dataDir, '--quiet'], founder)
   const { signer } = Team.ofToken(token) ?? assert.fail('the token has no key')
 
@@ -88,23 +91,24 @@ export const startCallingTeam = async (
   })
   await assertCalls()
   const plainUrl = `${servers.url}/mcp/unreviewed`
-  const rules =
-    storeFormat < 5
-      ? undefined
-      : await startRules(t, { nodes, oldProgram, folder, team: TEAM, token, start, run, plainUrl })
+  const rules = await startRules(t, { nodes, oldProgram, folder, team: TEAM, token, start, run, plainUrl })
+
+  const caller = new SteadyCaller(nodes, token, `${TEAM}/ledger:tide_0`)
+  t.after(() => caller.end())
 
   const assertWorks = async (upgraded: NodeProcess): Promise<void> => {
     await assertCalls()
+    await caller.assertAnswered()
     const begin = (service: string) => plainClient(`${upgraded.url}/mcp/${TEAM}/${service}`, token).begin()
-    assert.match((await begin('ledger')).text, rules ? /serverInfo/ : /feature_unavailable/)
-    await until(30_000, 'the own address', async () => (await begin('journal')).text.includes('serverInfo'))
-    await until(30_000, 'doctor at both watchers', async () => {
-      const doctor = async (service: string) =>
-        (await start(ROLLCALL, ['doctor', `${TEAM}/${service}`, '--token', token], [upgraded]).ended).stdout
-      assert.match(await doctor('ledger'), /address .*not tried at .* release 0\.5/)
-      assert.match(await doctor('journal'), /address .*opens a session/)
-      return true
-    })
+    for (const service of ['ledger', 'journal']) {
+      await until(30_000, 'the own address', async () => (await begin(service)).text.includes('serverInfo'))
+      for (const program of [oldProgram, ROLLCALL])
+        await until(30_000, `doctor at the watcher of ${service}`, async () => {
+          const { stdout } = await start(program, ['doctor', `${TEAM}/${service}`, '--token', token], [upgraded]).ended
+          return /address .*opens a session/.test(stdout)
+        })
+    }
+    assert.equal(await run(ROLLCALL, ['cluster', 'export', ...asOperator], upgraded), policy)
     // The next node is one of the release, until the last one is upgraded.
     const next = nodes[nodes.indexOf(upgraded) + 1] ?? founder
     const names = [`by-old-${upgraded.name}`, `by-new-${upgraded.name}`] as const
@@ -119,57 +123,38 @@ export const startCallingTeam = async (
         return true
       })
     }
-    await (rules ? rules.assertHold(upgraded, next) : assertFirstRule(upgraded))
-    if (rules) await until(30_000, 'the merged log', () => assertLogMerges(upgraded, next))
+    await rules.assertHold(upgraded, next)
+    await until(30_000, 'the merged log', () => assertLogMerges(upgraded, next))
     assert.equal(watcher.hasEnded, false, watcher.stderr)
   }
   const assertLogMerges = async (upgraded: NodeProcess, next: NodeProcess): Promise<true> => {
     const headers = { authorization: `Bearer ${token}` }
     const read = async ({ url }: NodeProcess, rest: string) =>
       (await fetch(`${url}/v1/audit/calls${rest}`, { headers })).json()
-    const namesOf = (some: readonly { name: string }[]): string[] => [...new Set(some.map(({ name }) => name))].sort()
-    const older = namesOf(nodes.slice(nodes.indexOf(upgraded) + 1))
     const { calls } = await read(upgraded, '?service=journal')
-    const { actor, request_id: id } = calls.find(({ node }) => node.name === upgraded.name)
-    assert.equal(calls.findLast(({ node }) => node.name === upgraded.name).request_id, undefined)
-    for (const at of [upgraded, next]) {
-      const query = `?service=journal&caller=${actor.subject}`
-      assert.deepEqual(namesOf((await read(at, query)).calls.map(({ node }) => node)), namesOf(nodes))
-      assert.equal((await read(at, `/summary${query}`)).services[0].calls, calls.length)
-    }
-    const found = await read(upgraded, `?request_id=${id}`)
-    assert.deepEqual([found.calls.length, namesOf(found.unanswered), namesOf(found.outdated)], [1, older, older])
-    assert.deepEqual((await read(upgraded, '/summary?caller=nobody')).services, [])
-    const { stderr } = await start(ROLLCALL, ['audit', 'log', '--request-id', id, '--token', token], [next]).ended
-    assert.equal(stderr.includes('feature_unavailable'), older.length > 0, stderr)
+    assert.equal(new Set(calls.map(({ node }) => node.name)).size, nodes.length)
+    for (const at of [upgraded, next])
+      for (const { request_id: id } of [calls[0], calls.at(-1)]) {
+        const found = await read(at, `?request_id=${id}`)
+        assert.deepEqual([found.calls.length, found.unanswered, found.outdated], [1, [], []])
+      }
+    for (const program of [oldProgram, ROLLCALL])
+      assert.match(await run(program, ['audit', 'log', '--summary', '--token', token], upgraded), /journal/)
     return true
-  }
-  /** The rule is for the service of the old watcher, which knows no rules. */
-  const assertFirstRule = async (upgraded: NodeProcess): Promise<void> => {
-    const id = `${TEAM}/ledger:tide_1`
-    const older = nodes.slice(nodes.indexOf(upgraded) + 1).map(({ name }) => name)
-    await until(30_000, `a rule beside ${older.length} older nodes`, async () => {
-      const { code, stderr } = await start(ROLLCALL, ['service', 'disable', id, '--token', token], [upgraded]).ended
-      assert.equal(code === 0, older.length === 0, stderr)
-      const named = nodes.flatMap(({ name }) => (stderr.includes(name) ? name : []))
-      if (older.length > 0) assert.deepEqual([named, /feature_unavailable/.test(stderr)], [older, true], stderr)
-      return true
-    })
-    for (const at of older.length === 0 ? nodes : [])
-      await until(30_000, `the rule at ${at.name}`, async () =>
-        /has disabled the tool/.test((await start(ROLLCALL, ['call', id, '--token', token], [at]).ended).stderr),
-      )
   }
   const { value: watchers } = await until(30_000, 'the watcher', async () => {
     const { body } = await get(founder.url, '/v1/watchers')
-    return body.total === (rules ? 3 : 2) && body.watchers
+    return body.total === 3 && body.watchers
   })
   const instances = []
-  for (const service of ['ledger', 'journal', ...(rules ? GUARDED_SERVICES : [])])
+  for (const service of ['ledger', 'journal', ...GUARDED_SERVICES])
     instances.push(...(await get(founder.url, `/v1/services/${TEAM}/${service}`)).body.instances)
   return {
     ids: [...watchers, ...instances].map(({ entity_id: id }) => id),
     assertWorks,
-    upgradeWatcher: rules?.upgradeWatcher,
+    finish: async () => {
+      await caller.stop()
+      await rules.upgradeWatcher()
+    },
   }
 }

@@ -149,7 +149,9 @@ test('a data directory of 6e4ca93 opens whole', async (t) => {
 
   await t.test('A1: the audit chain keeps its links and continues', async () => {
     const now = (await get(url, '/v1/audit?limit=1000')).body.links as readonly JsonObject[]
-    const oldMembers = now.slice(0, links.length).map(({ home_node, changed_at, ...link }) => link)
+    const oldMembers = now
+      .slice(0, links.length)
+      .map(({ home_node: attendant, changed_at, ...link }) => ({ ...link, attendant }))
     assert.deepEqual(oldMembers, links)
     assert.match((await rollcall('audit', 'verify', '--registry', url)).output, /all links are valid/)
     assert.ok(now.length > links.length)

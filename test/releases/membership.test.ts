@@ -1,6 +1,7 @@
 /** Tests that the nodes of the first release, which have no certificates, form one cluster again (C4). */
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { CLUSTER_KEY_FILE } from '@rollcall/data'
@@ -105,31 +106,28 @@ test('C4: nodes with peers stop, and the steps that they print form the cluster'
   await assertEntities(first.url, answers)
 })
 
-test('C4: nodes derive the cluster key from mesh.psk_file, and invitations and decisions work with it', async (t) => {
+test('C4: the step of the manual turns the file of mesh.psk_file into the same cluster key', async (t) => {
   const { folder, start, refusal } = firstRelease(t)
-  const withKey = (name: string, text: string): string => {
-    writeFileSync(join(folder, name), text)
-    return `mesh.psk_file=${join(folder, name)}`
+  const manual = readFileSync(join(repoRoot, 'docs/upgrading.md'), 'utf8')
+  const step = printed(manual, /^```sh\n(node -e .*?)^```$/ms)
+  const converted = (name: string, text: string): string => {
+    mkdirSync(join(folder, name))
+    writeFileSync(join(folder, name, 'swarm.key'), text)
+    execFileSync('sh', ['-c', step], { cwd: join(folder, name), stdio: 'pipe' })
+    return `mesh.cluster_key_file=${join(folder, name, 'cluster.key')}`
   }
   const text = `/key/swarm/psk/1.0.0/\n/base16/\n${'0f'.repeat(32)}\n`
-  const setting = withKey('swarm.key', text)
-  const [first, refused] = await Promise.all([
-    start('n1', { settings: [setting] }),
-    refusal('n2', { settings: [withKey('short.key', text.slice(0, -3))] }),
-  ])
-  assert.match(refused, /invalid mesh\.psk_file .*64 hexadecimal digits/)
-  assert.ok(first.log.some((line) => line.includes('everyone who holds it can admit nodes')))
+  assert.throws(() => converted('short', text.slice(0, -3)), /64 hexadecimal digits/)
+  const setting = converted('unix', text)
+  assert.match(await refusal('n1', { settings: ['mesh.psk_file=swarm.key'] }), /unknown setting mesh\.psk_file/)
+  const first = await start('n1', { settings: [setting] })
   const saved = JSON.parse(readFileSync(join(first.dataDir, 'membership.json'), 'utf8'))
-  assert.equal(
-    saved.cluster_public_key,
-    'HdGgzYjrolfjBCk92mij0KKsSRk1kK5cdR8PTGtSa8U',
-    'the derivation must never change',
-  )
+  assert.equal(saved.cluster_public_key, 'HdGgzYjrolfjBCk92mij0KKsSRk1kK5cdR8PTGtSa8U', 'the key that 0.5.0 derives')
 
   const signing = ['--data', first.dataDir, '--set', setting]
   const invitation = await rollcall(['cluster', 'invite', '--quiet', '--address', first.mesh, ...signing])
   const [second, guest] = await Promise.all([
-    start('n2', { settings: [withKey('windows.key', text.replaceAll('\n', '\r\n'))], join: [first.mesh] }),
+    start('n2', { settings: [converted('windows', text.replaceAll('\n', '\r\n'))], join: [first.mesh] }),
     start('guest', { environment: { ROLLCALL_JOIN: invitation } }),
   ])
   const hears = async (node: NodeProcess): Promise<boolean> =>
@@ -140,7 +138,7 @@ test('C4: nodes derive the cluster key from mesh.psk_file, and invitations and d
 })
 
 test('C4: a node without peers creates a cluster, unless its settings name some', async (t) => {
-  const { folder, start, refusal, answers, nodeId } = firstRelease(t)
+  const { folder, start, refusal, answers } = firstRelease(t)
   // The start converts the store. Without the rows of its members, it is that of a single node.
   await refusal('n1')
   const store = new LevelStore({ location: join(folder, 'n1', 'store') })
@@ -149,9 +147,8 @@ test('C4: a node without peers creates a cluster, unless its settings name some'
     await store.write([{ kind: 'del', table: 'member', key }], { durable: true })
   }
   await store.close()
-  for (const setting of [`mesh.join=/ip4/127.0.0.1/tcp/${await freePort()}/ws`, `mesh.allow_peers=${nodeId}`]) {
-    assert.match(await refusal('n1', { settings: [setting] }), /needs an invitation/)
-  }
+  const settings = [`mesh.join=/ip4/127.0.0.1/tcp/${await freePort()}/ws`]
+  assert.match(await refusal('n1', { settings }), /needs an invitation/)
   const node = await start('n1')
   await node.ready()
   await assertEntities(node.url, answers)

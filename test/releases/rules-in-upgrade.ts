@@ -1,4 +1,4 @@
-/** Rules, approvals and saved logins that a release from 0.4.0 on has made, and that must hold at every stage of an upgrade. */
+/** Rules, approvals and saved logins that the release has made, and that must hold at every stage of an upgrade. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { atBuiltDesk, Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
@@ -11,17 +11,16 @@ import { Cluster, killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { mockEngine } from '../watcher/support/mock-engine.ts'
 import { builtRelease } from './build-release.ts'
-import { RELEASES } from './releases.ts'
 
 const LOCAL = `
   import { McpServer } from '@modelcontextprotocol/server'
   import { serveStdio } from '@modelcontextprotocol/server/stdio'
   serveStdio(() => new McpServer({ name: 'local', version: '1' }))`
 
-const replaceRuns = (t: TestContext, commit: string): Promise<void> =>
+test('a fleet and single runs of the release keep their ids, records and history, and nothing is listed twice', (t) =>
   atBuiltDesk(async (desk) => {
     const [release, cluster, servers, engine] = await Promise.all([
-      builtRelease(commit),
+      builtRelease(),
       Cluster.start(1),
       new ManyServers().start(),
       mockEngine(desk.path('engine.sock')),
@@ -82,10 +81,4 @@ const replaceRuns = (t: TestContext, commit: string): Promise<void> =>
       }),
     )
     assert.deepEqual(await listed(commands.map((args) => desk.start(args))), before)
-  })
-
-// Earlier releases have no watcher.
-for (const { name, commit } of RELEASES.filter(({ storeFormat }) => storeFormat > 2)) {
-  test(`a fleet and single runs of ${name} keep their ids, records and history, and nothing is listed twice`, (t) =>
-    replaceRuns(t, commit))
-}
+  }))

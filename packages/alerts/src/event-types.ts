@@ -23,10 +23,7 @@ export const ACCESS_SUBJECT = 'cluster:access'
 export const TOKEN_PREFIX = 'token:'
 export const KEY_PREFIX = 'key:'
 
-/**
- * Returns true for an event about the cluster's access, its key or a token. A node before 0.5.0 that retried its message would write
- * that the alert has ended. So such nodes do not get these events, and these share no message with other events.
- */
+/** Returns true for an event about the cluster's access, its key or a token. */
 export const isAboutAccess = ({ subject }: AlertEvent): boolean =>
   subject === ACCESS_SUBJECT || subject.startsWith(TOKEN_PREFIX) || subject.startsWith(KEY_PREFIX)
 
@@ -41,9 +38,8 @@ const LASTING: ReadonlySet<string> = new Set([
 export const PLANNED: ReadonlySet<string | undefined> = new Set(['stopped', 'revoked'])
 
 /**
- * Returns the type that receivers see. The ledger keeps a stop as `service.down` with its reason, because nodes of 0.3.0 would
- * not know another row, and would report the stop a second time. They also give that reason to an outage in which
- * the last instance stopped after others had failed.
+ * Returns the type that receivers see. The stored ledger keeps a stop as `service.down` with its reason. An outage in which the last
+ * instance stopped after others had failed has that reason too.
  */
 export const typeOf = ({ type, reason, failed }: AlertEvent): string =>
   type === 'service.down' && PLANNED.has(reason) && !failed ? 'service.stopped' : type

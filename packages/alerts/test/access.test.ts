@@ -57,32 +57,6 @@ test('P7: two policies that did not see each other are one alert, until the next
   assert.deepEqual([world.take(), world.node(0).registry.cluster.view().warnings], [[], []])
 })
 
-test('a node of 0.4.0 never retries an alert that it cannot word, and loses none', async () => {
-  const world = withOpenNode(2)
-  const old = world.node(1)
-  world.answer = () => ({ status: 500 })
-  await world.startNode(world.node(0))
-  await world.startNode(old)
-  // Plays that release: it announces nothing, and finds no difference.
-  const plain = (bytes) => Buffer.from(String(Buffer.from(bytes)).replace(',"knowsAccess":true', ''))
-  const [answerNew, answerOld] = [0, 1].map((turn) => world.alerts(turn).answer.bind(world.alerts(turn)))
-  world.alerts(0).answer = (body, from) => answerNew(plain(body), from)
-  world.alerts(1).answer = (body, from) => plain(answerOld(body, from))
-  old.registry.cluster.view = () => ({ warnings: [], nodes: [{}] })
-  await world.pass(10)
-  // The later failure and the difference wait together behind the retries of the first.
-  for (const name of ['first', 'second']) {
-    await world.goodbye(await world.agent(name, old), 'exited')
-    await world.pass(40)
-  }
-  world.answer = ({ node }) => ({ status: node === old ? 204 : 500 })
-  await world.pass(300)
-  assert.deepEqual(world.take(), ['entity.down first', 'entity.down second'])
-  world.answer = () => ({ status: 204 })
-  await world.pass(400)
-  assert.deepEqual(world.take(), ['access.differs cluster'])
-})
-
 test('a team gets one alert before a token expires that only an edge node sees', async () => {
   const teams = ['shop', 'mall'].map((name) => receiver(name, { teams: [name] }))
   const world = new World(3, [...teams, receiver('pager', { format: 'alertmanager', types: ['token.expiring'] })])

@@ -9,8 +9,7 @@ const MISSING = {
   unanswered: Type.Array(Type.Object(NODE), { description: 'Nodes whose calls are missing from this answer.' }),
   outdated: Type.Optional(
     Type.Array(Type.Object(NODE), {
-      description:
-        'Nodes before release 0.5. They log no instances, and are also unanswered if a filter has a name or a request id.',
+      description: 'Always empty. The command of 0.5.0 requires it.',
     }),
   ),
   gaps: Type.Array(Type.Object({ ...NODE, gone_at: Type.String({ format: 'date-time' }) }), {

@@ -1,6 +1,6 @@
 /** The nodes of a cluster, their differences, and the check of an audit chain. */
 import { type Static, Type } from '@sinclair/typebox'
-import { deprecated, Nullable, Time } from './parts.ts'
+import { Nullable, Time } from './parts.ts'
 
 export const ClusterNodeSchema = Type.Object({
   node_id: Type.String(),
@@ -25,7 +25,6 @@ export const ClusterNodeSchema = Type.Object({
     inactive: Type.Integer(),
     tombstones: Type.Integer(),
     dormant: Type.Integer({ description: 'Purged tombstones, which exist only on disk.' }),
-    graves: deprecated(Type.Integer(), 'dormant'),
   }),
   audit: Nullable(
     Type.Object({

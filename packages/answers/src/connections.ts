@@ -58,6 +58,6 @@ export const DiagnosisSchema = Type.Object({
       text: Type.String(),
     }),
   ),
-  outdated: Type.Array(Type.String(), { description: 'Watchers that have tried nothing, because they are too old.' }),
+  outdated: Type.Array(Type.String(), { description: 'Always empty. The command of 0.5.0 requires it.' }),
 })
 export type DiagnosisJson = Static<typeof DiagnosisSchema>

@@ -12,7 +12,7 @@ import {
 } from '@rollcall/protocol'
 import type { TOptional, TUnsafe } from '@sinclair/typebox'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
-import { deprecated, Nullable, OneOf, RelayUrl, stampSchema, Time } from './parts.ts'
+import { Nullable, OneOf, RelayUrl, Time } from './parts.ts'
 
 export const StatusSchema = Type.Union(STATUSES.map((status) => Type.Literal(status)))
 
@@ -124,12 +124,6 @@ export const EntitySchema = Type.Object(
     last_heartbeat: Nullable(Time),
     as_of: Type.String({ format: 'date-time', description: 'Time at which last_heartbeat was known to be current.' }),
     home_node: Nullable(Type.String({ description: 'Id of the node that published the latest heartbeat.' })),
-    /** @deprecated Use `home_node`. */
-    attendant: deprecated(Nullable(Type.String()), 'home_node'),
-    /** @deprecated Use `registered_at`. */
-    incarnation: stampSchema('registered_at'),
-    /** @deprecated Use `updated_at`. */
-    stamp: stampSchema('updated_at'),
     duplicate_instance: Type.Boolean({ description: 'True if two processes recently used this key.' }),
     health: Nullable(Type.Record(Type.String(), Type.Unknown())),
     last_rejection: Type.Optional(

@@ -1,7 +1,7 @@
 /** Events, transitions and uptime. */
 import { GOODBYE_REASONS } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
-import { deprecated, Time } from './parts.ts'
+import { Time } from './parts.ts'
 
 export const EventSchema = Type.Object(
   {
@@ -23,7 +23,6 @@ export const EventSchema = Type.Object(
     tools_hash: Type.Optional(Type.String({ description: 'After tools_changed.' })),
     previous_tools_hash: Type.Optional(Type.String()),
     home_node: Type.Optional(Type.String()),
-    attendant: Type.Optional(deprecated(Type.String(), 'home_node')),
   },
   { $id: 'Event', title: 'Event' },
 )

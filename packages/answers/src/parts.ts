@@ -21,19 +21,10 @@ export const RelayUrl = Type.Optional(
   }),
 )
 
-/** Marks a member in the OpenAPI document. */
-export const deprecated = <T extends TSchema>(schema: T, replacement: string): T => ({
-  ...schema,
-  deprecated: true,
-  description: `Deprecated: use ${replacement}.`,
-})
-
-export const stampSchema = (replacement: string) => deprecated(Type.String(), replacement)
-
 /** An answer as a program reads it: plain JSON that it does not change. */
 export type Received<Schema extends TSchema> = AsRead<Static<Schema>>
 
-/** The members of an answer. Only those in `Always` are certain, because nodes of earlier releases lack others. */
+/** The members of an answer. Only those in `Always` are certain, because a node of the previous release may lack others. */
 export type Members<T, Always extends keyof T = never> = Partial<T> & Pick<T, Always>
 
 type AsRead<T> = unknown extends T

@@ -16,7 +16,6 @@ export const ClusterPolicySchema = Type.Object({
     }),
     { description: 'What the own file of each node says. A node that does not answer has no settings.' },
   ),
-  obstacle: Type.Optional(Type.String({ description: 'Why no policy can be applied yet.' })),
   ...ConfirmationSchema.properties,
 })
 export type ClusterPolicyJson = Static<typeof ClusterPolicySchema>

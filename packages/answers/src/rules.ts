@@ -41,7 +41,7 @@ const unconfirmed = Type.Array(Type.String(), {
   description: 'Nodes that have not confirmed the change, and fetch it when they can.',
 })
 
-/** How far a change has spread. Nodes of release 0.4 do not say all of it. */
+/** How far a change has spread. */
 export const ConfirmationSchema = Type.Object({
   unconfirmed: Type.Optional(unconfirmed),
   stored: Type.Optional(Type.Integer({ description: 'Number of the full nodes that have the change on disk.' })),

@@ -1,7 +1,7 @@
 /** Results of a search, and where they come from. */
 import { type Static, Type } from '@sinclair/typebox'
 import { EntityRef } from './entities.ts'
-import { deprecated, Time } from './parts.ts'
+import { Time } from './parts.ts'
 import { routesSchema, ServiceSchema } from './services.ts'
 
 const names = (description: string) => Type.Array(Type.String(), { description })
@@ -94,7 +94,6 @@ export const SearchAnswerSchema = Type.Object({
   complete: Type.Boolean({
     description: 'False if a linked registry was late or failed, or if the node has not yet indexed all tools.',
   }),
-  unanswered: Type.Optional(deprecated(Type.Array(Type.String()), 'complete')),
 })
 
 /** Instances that the result of a service lists. */

@@ -24,9 +24,16 @@ const registryWith = async (t: TestContext, cluster: JsonObject): Promise<string
   return ['--registry', `http://127.0.0.1:${(server.address() as AddressInfo).port}`]
 }
 
-test('one side of a split is not shown as healthy, also by a node that reports only convergence', (t) =>
+test('one side of a split is not shown as healthy', (t) =>
   atBuiltDesk(async (desk) => {
-    const registry = await registryWith(t, { converged: true, nodes: nodes('dead') })
+    const registry = await registryWith(t, {
+      converged: true,
+      whole: false,
+      healthy: false,
+      missing: ['b'],
+      warnings: [],
+      nodes: nodes('dead'),
+    })
     assert.equal((await desk.call(['node', 'status', '--quiet', ...registry])).stdout, 'incomplete\n')
     assert.match((await desk.call(['node', 'status', ...registry])).stdout, /^instances {2}\S.*^peers {6}\S/ms)
     for (const verb of ['status', 'peers']) {
@@ -41,7 +48,14 @@ test('one side of a split is not shown as healthy, also by a node that reports o
 test('the doctor blames the nodes for an inactive agent if their thresholds differ', (t) =>
   atBuiltDesk(async (desk) => {
     const warnings = [{ kind: 'settings_differ', nodes: ['b'], text: 'node-b has another threshold.' }]
-    const registry = await registryWith(t, { converged: true, healthy: false, warnings, nodes: nodes('alive') })
+    const registry = await registryWith(t, {
+      converged: true,
+      whole: true,
+      healthy: false,
+      missing: [],
+      warnings,
+      nodes: nodes('alive'),
+    })
     const { stdout } = await desk.call(['doctor', ID, ...registry])
     assert.match(stdout, /fail +status +inactive.*node-b has another threshold.*\n.*Repair the cluster first/)
     assert.doesNotMatch(stdout, /Send heartbeats/)

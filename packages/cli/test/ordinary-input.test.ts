@@ -129,28 +129,6 @@ test(
 )
 
 test(
-  'data that an earlier release stored under a literal ~ or quote stays in use, with a warning',
-  inHome(async (desk) => {
-    for (const folder of ['~/data', '"/data"', 'C:\rollcall\node']) {
-      mkdirSync(folder, { recursive: true })
-      writeFileSync(`${folder}/node.key`, '')
-      writeFileSync('node.toml', `node.data_dir = ${JSON.stringify(folder)}`)
-      const { stdout, stderr } = await desk.call(['node', 'check', '--config=node.toml', '--json'])
-      const { data_dir: used, warnings } = JSON.parse(stdout)
-      assert.ok(existsSync(`${used}/node.key`), stderr)
-      assert.match(String(warnings), /exists under this literal name/)
-    }
-    const { stdout: id } = await desk.call(['keys', 'new', '-q', '--key=./~/old.json'])
-    const old = await desk.call(['keys', 'show', '-q'], { ROLLCALL_KEY: '~/old.json' })
-    assert.equal(old.stdout, id)
-    assert.match(old.stderr, /literal name/)
-    await desk.call(['keys', 'new', '--key=~/new.json'])
-    await desk.call(['keys', 'derive', '--key=~/new.json', '--out=~/derived.json'])
-    assert.ok(existsSync('new.json') && existsSync('derived.json'))
-  }),
-)
-
-test(
   'every text file reads alike in the usual encodings, and has a size limit',
   inHome(async (desk) => {
     await desk.call(['keys', 'new', '--key=key.json'])
@@ -225,12 +203,9 @@ test(
       assert.doesNotMatch(stdout + stderr, /made-up-word/, command)
     }
     assert.doesNotMatch(readFileSync('.rollcall/contexts.json', 'utf8'), /made-up-word/)
-    // Earlier releases started with these.
-    for (const text of [url, 'http://0.0.0.0:8080']) {
-      const { code, stderr } = await show(desk, [`--set=http.public_url=${text}`])
-      assert.equal(code, 0)
-      assert.match(stderr, /http\.public_url/)
-    }
+    const { code, stderr } = await show(desk, [`--set=http.public_url=${url}`])
+    assert.equal(code, 2)
+    assert.match(stderr, /http\.public_url/)
   }),
 )
 

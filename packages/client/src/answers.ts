@@ -105,7 +105,6 @@ export interface ClusterNode extends JsonObject, Pick<ClusterMembers['nodes'][nu
 
 export interface ClusterWarning extends JsonObject, Readonly<ClusterMembers['warnings'][number]> {}
 
-/** For a node before 0.2.0, the client derives these fields from the states of the nodes. */
 export interface ClusterHealth extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy' | 'search_model'> {
   /** Age of the oldest change that a reachable node may still lack. Null if the node does not report it. */
   readonly lag_seconds: number | null
@@ -158,17 +157,13 @@ export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth =
   if (!Array.isArray(nodes) || !(nodes as readonly Json[]).every(isNode))
     throw unexpectedAnswer(registry, 'a list of nodes')
   const members = nodes as readonly ClusterNode[]
-  const converged = body.converged === true
-  const silent = members.filter(({ state }) => state === 'suspect' || state === 'dead' || state === 'gone')
-  const missing = body.missing === undefined ? silent.map(({ node_id: id }) => id) : listOf(body.missing).filter(isText)
-  const whole = missing.length === 0 && body.whole !== false
   return {
-    converged,
+    converged: body.converged === true,
     reasons: listOf(reasons).filter(isText),
     lag_seconds: typeof body.lag_seconds === 'number' ? body.lag_seconds : null,
-    missing,
-    whole,
-    healthy: converged && whole && body.healthy !== false,
+    missing: listOf(body.missing).filter(isText),
+    whole: body.whole === true,
+    healthy: body.healthy === true,
     warnings: listOf(body.warnings).filter(isWarning),
     nodes: members,
     ...(isJsonObject(body.search_model) && {

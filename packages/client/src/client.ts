@@ -51,7 +51,7 @@ import {
   warningsOf,
 } from './answers.ts'
 import { type Clock, type Random, systemClock, systemRandom } from './clock.ts'
-import { ignoredFieldsWarning, splitBody } from './contents.ts'
+import { splitBody } from './contents.ts'
 import { RollcallError } from './errors.ts'
 import { isDenial } from './http/denial.ts'
 import type { Answer, Fetch, Request } from './http/exchange.ts'
@@ -129,9 +129,6 @@ export interface DeveloperOperationInit {
   readonly body: JsonObject
 }
 
-/** @deprecated Use `DeveloperOperationInit`. */
-export interface DeveloperActInit extends DeveloperOperationInit {}
-
 /** Result of `ensure`. */
 export type Ensured = 'registered' | 'updated' | 'unchanged'
 
@@ -141,7 +138,6 @@ export class RollcallClient {
   readonly #clock: Clock
   readonly #random: Random
   readonly #fetch: Fetch
-  readonly #onWarning: ClientOptions['onWarning']
 
   /** @throws RangeError if `registries` is empty or contains an invalid URL. */
   constructor(options: ClientOptions) {
@@ -150,7 +146,6 @@ export class RollcallClient {
     this.#random = options.random ?? systemRandom
     const { fetch = proxiedFetch, token } = options
     this.#fetch = token === undefined ? fetch : withToken(fetch, token)
-    this.#onWarning = options.onWarning
     this.#failover = new Failover({
       registries: options.registries,
       fetch,
@@ -194,12 +189,7 @@ export class RollcallClient {
       signal,
       ...(adminToken === undefined ? {} : { adminToken }),
     })
-    const entity = await this.#written(id, fields, outcome, options)
-    if (serviceProof === undefined || entity.service_id !== undefined) return entity
-    // The node ignored the proof. The entity would hold the name of the service without belonging to it.
-    await this.deregister(id, pick(options))
-    const { registry } = this
-    throw new RollcallError('protocol_incompatible', `${registry} knows no services; upgrade the node`, { registry })
+    return this.#written(id, fields, outcome, options)
   }
 
   /**
@@ -314,11 +304,6 @@ export class RollcallClient {
     const { adminToken, signal } = options
     const body = this.#operation(kind, content, 'developer')
     return this.#send({ method, path, body, signal, ...(adminToken === undefined ? {} : { adminToken }) })
-  }
-
-  /** @deprecated Use `developerOperation`. */
-  developerAct(act: DeveloperActInit, options: CallOptions = {}): Promise<JsonObject> {
-    return this.developerOperation(act, options)
   }
 
   /**
@@ -499,7 +484,7 @@ export class RollcallClient {
   async #read(path: string, options: CallOptions): Promise<Answer> {
     const request = { method: 'GET', path, signal: options.signal } as const
     let outcome = await this.#failover.request(request)
-    // Only after a denial: earlier releases do not allow the header from web pages.
+    // Only after a denial, because most reads need no signature.
     if (!outcome.ok && this.#signer !== undefined && isDenial(outcome.error))
       outcome = await this.#failover.request({ ...request, keyProof: signKeyProof(this.#signer, this.#clock.wallMs()) })
     if (outcome.ok) return outcome.answer
@@ -522,11 +507,7 @@ export class RollcallClient {
    * error.
    */
   async #written(id: string, fields: EntityFields, outcome: Outcome, options: CallOptions): Promise<Entity> {
-    if (outcome.ok) {
-      const warning = ignoredFieldsWarning(outcome.answer.body, fields)
-      if (warning !== undefined) this.#onWarning?.(warning)
-      return entityOf(outcome.answer)
-    }
+    if (outcome.ok) return entityOf(outcome.answer)
     if (!outcome.inDoubt || !mayBeOwnWrite(outcome.error)) throw outcome.error
     const entity = await this.get(id, { ...options, consistency: 'local' })
     if (Object.keys(differingFields(entity, fields)).length > 0) throw outcome.error

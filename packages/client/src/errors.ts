@@ -70,8 +70,6 @@ export interface FailedAnswer {
   readonly status: number
   readonly body: string
   readonly registry: string
-  /** @deprecated Ignored: the request id is taken from the body, because other servers send the header too. */
-  readonly requestId?: string | null
   /** Value of Retry-After, or null. */
   readonly retryAfter: string | null
 }

@@ -28,7 +28,7 @@ export const selectionParams = (
 export interface SearchQuery extends Selection {
   /** Search words. Without any, all entities are listed. */
   readonly query?: string
-  /** Default `active`. `online` and `offline` are deprecated names of `active` and `inactive`. */
+  /** Default `active`. `online` and `offline` are Zynd's names for `active` and `inactive`. */
   readonly status?: Status | 'any' | 'online' | 'offline'
   /** Matches entities of this category. Several, separated by commas: any of them. */
   readonly category?: string

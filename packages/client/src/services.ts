@@ -10,7 +10,7 @@ import { type Selection, selectionParams } from './search.ts'
 type DetailMembers = Received<typeof ServiceDetailSchema>
 type Always = 'service_id' | 'name' | 'developer_id' | 'holds_name' | 'status' | 'versions' | 'keys' | 'expire_seconds'
 
-/** A name under which any number of instances run. Times are ISO 8601 strings. Nodes of release 0.2 omit optional members. */
+/** A name under which any number of instances run. Times are ISO 8601 strings. */
 export interface Service extends JsonObject, Omit<Members<Received<typeof ServiceSchema>, Always>, 'counts'> {
   /** `total` counts the instances that should run, and no stopped ones. */
   readonly counts: Members<DetailMembers['counts'], 'total' | 'healthy' | 'suspect' | 'failed' | 'stopped'>

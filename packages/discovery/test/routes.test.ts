@@ -59,7 +59,7 @@ test('routes for operators need their token, and edge nodes answer them themselv
       const { status } = await fetch(url + path, { method, headers })
       statuses.push(status === 401 || status === 403 ? status : 'admitted')
     }
-    assert.deepEqual(statuses, [401, 403, access !== 'token' ? 403 : 'admitted', 'admitted'], endpoint)
+    assert.deepEqual(statuses, [401, 401, access !== 'token' ? 403 : 'admitted', 'admitted'], endpoint)
     // Tokens never reach another machine.
     assert.equal(served, 'local', endpoint)
   }

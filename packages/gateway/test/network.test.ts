@@ -16,7 +16,7 @@ test('GET /v1/cluster lists every node, sorted by name, and reports convergence'
     [NODE, OTHER_NODE],
   )
   for (const node of body.nodes) assertConforms(ClusterNodeSchema, node)
-  assert.deepEqual(body.nodes[0].entities, { active: 1, inactive: 2, tombstones: 3, dormant: 0, graves: 0 })
+  assert.deepEqual(body.nodes[0].entities, { active: 1, inactive: 2, tombstones: 3, dormant: 0 })
 })
 
 test('GET /v1/cluster reports one side of a split as converged, but neither whole nor healthy', async (t) => {

@@ -170,7 +170,7 @@ test('only an admin can approve a developer, who is registered and receives an e
     )
   const wanted = { name: 'Alice', state: 'pX3-q_9', callback_port: 4444, metadata: { form: 7 } }
   assert.equal((await approve(wanted)).status, 401)
-  assert.equal((await approve(wanted, 'guess')).status, 403)
+  assert.equal((await approve(wanted, 'guess')).status, 401)
   assert.equal((await approve({ name: 'Alice' }, 'let-me-in')).status, 422)
   assert.equal(registry.calls.length, 0)
   registry.onOperation = () => fail('node_not_ready', 'syncing')

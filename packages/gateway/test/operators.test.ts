@@ -40,8 +40,6 @@ test('A1 the audit chain is listed in pages', async (t) => {
     reason: 'beat',
     home_node: NODE,
     changed_at: new Date(WALL_MS).toISOString(),
-    attendant: NODE,
-    stamp: `${WALL_MS}.0.owner`,
   })
   const rest = await (await fetch(`${url}/v1/audit?after=${first.next_after}&limit=2`)).json()
   assert.deepEqual([rest.links.length, rest.links[0].number, 'next_after' in rest], [1, 3, false])
@@ -94,7 +92,7 @@ test('only an admin can drain a node and revert it', async (t) => {
   const drain = (authorization?: string) =>
     fetch(`${url}/v1/admin/drain`, { method: 'POST', headers: authorization === undefined ? {} : { authorization } })
   assert.equal((await drain()).status, 401)
-  assert.equal((await drain('Bearer guess')).status, 403)
+  assert.equal((await drain('Bearer guess')).status, 401)
   assert.equal(drained, 0)
   const response = await drain('Bearer let-me-in')
   assert.equal(response.status, 200)
@@ -122,7 +120,7 @@ test('only an admin can add a peer', async (t) => {
   const post = (body: unknown, token?: string) =>
     postJson(`${url}/v1/network/peers`, body, token === undefined ? {} : { authorization: `Bearer ${token}` })
   assert.equal((await post({ address })).status, 401)
-  assert.equal((await post({ address }, 'guess')).status, 403)
+  assert.equal((await post({ address }, 'guess')).status, 401)
   assert.equal((await post({ address: 'b' }, 'let-me-in')).status, 422)
   assert.deepEqual(dialed, [])
   const response = await post({ address }, 'let-me-in')
@@ -136,7 +134,7 @@ test('only an admin can forget a node', async (t) => {
   const forget = async (id: string, token: string): Promise<number> =>
     (await fetch(`${url}/v1/cluster/nodes/${id}`, { method: 'DELETE', headers: { authorization: `Bearer ${token}` } }))
       .status
-  assert.equal(await forget(OTHER_NODE, 'guess'), 403)
+  assert.equal(await forget(OTHER_NODE, 'guess'), 401)
   assert.equal(await forget(OTHER_NODE, 'let-me-in'), 200)
   assert.equal(await forget(NODE, 'let-me-in'), 404)
   assert.equal(await forget('node-b', 'let-me-in'), 422)

@@ -3,7 +3,7 @@
  * that. The frame knows no route of its own. `requests` and `answers` have the helpers that the routes of the API and of the
  * modules share.
  */
-export { Authenticator, isUnknownToken, type TokenSource, UNKNOWN_TOKEN } from './access/authenticator.ts'
+export { Authenticator, type TokenSource, UNKNOWN_TOKEN } from './access/authenticator.ts'
 export { challengeOf } from './access/challenge.ts'
 export { SUBJECT_CHARS_MAX, statementWriter } from './access/forwarded-caller.ts'
 export { readDenial, routeDenial, watchAccess } from './access/gate.ts'

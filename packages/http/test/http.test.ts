@@ -272,7 +272,7 @@ test('B4: the registration policy restricts who can register', async (t) => {
   const byToken = await startGateway(t, { 'registration.policy': 'token' })
   assert.deepEqual(
     [await statusOf(byToken.url), await statusOf(byToken.url, {}, { authorization: 'Bearer wrong' })],
-    [401, 403],
+    [401, 401],
   )
   assert.equal(await statusOf(byToken.url, {}, { authorization: 'Bearer let-me-in' }), 201)
   const rejected = await (await postJson(`${byToken.url}/v1/entities`, registration(3))).json()
@@ -334,7 +334,7 @@ test('metrics need a token, also from the same machine, and a read token allows 
   const call = (path: string, token: string, method = 'GET') =>
     fetch(url + path, { method, headers: { authorization: `Bearer ${token}`, origin: 'http://page.example' } })
   assert.equal((await fetch(`${url}/metrics`)).status, 401)
-  assert.equal((await call('/metrics', 'guess')).status, 403)
+  assert.equal((await call('/metrics', 'guess')).status, 401)
   const read = await call('/metrics', 'read-only')
   assert.equal(read.status, 200)
   assert.match(read.headers.get('content-type') ?? '', /^text\/plain; version=0\.0\.4/)

@@ -1,7 +1,6 @@
 /** Reads paths that no shell has prepared: those in files, in variables and after `--flag=`. */
-import { existsSync, readdirSync, statSync } from 'node:fs'
-import { isAbsolute, join, resolve } from 'node:path'
-import { fail, ok, quoteText, type Result } from '@rollcall/protocol'
+import { join } from 'node:path'
+import { fail, ok, type Result } from '@rollcall/protocol'
 
 export interface InputPath {
   readonly path: string
@@ -21,30 +20,11 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   ...(process.platform === 'win32' ? [] : [[/^[a-z]:\\/i, 'is for Windows, which this system is not'] as const]),
 ]
 
-/**
- * Expands `~` and removes quotes. Earlier releases took every path literally, so a literal path that holds data stays in
- * use. Messages repeat only paths that exist: the text may be a secret that was entered instead of its file.
- */
+/** Expands `~` and removes quotes. Messages do not repeat the text, which may be a secret that was entered instead of its file. */
 export const parsePath = (text: string, home: string): Result<InputPath> => {
   const unquoted = withoutQuotes(text)
   const path = /^~(?:[/\\]|$)/.test(unquoted) ? join(home, unquoted.slice(2)) : unquoted
   const [, mistake] = MISTAKES.find(([pattern]) => pattern.test(unquoted)) ?? []
-  if (path === text && mistake === undefined) return ok({ path })
-  if (holdsData(text)) {
-    const literal = isAbsolute(text) ? text : `./${text}`
-    const remedy = mistake === undefined ? `move it to ${quoteText(path, 4096)}` : 'move it to an ordinary path'
-    const warning = `exists under this literal name, so ${quoteText(resolve(text), 4096)} stays in use; ${remedy}`
-    return ok({ path: literal, warning })
-  }
   if (mistake !== undefined) return fail('validation_failed', `the path ${mistake}`)
   return ok(unquoted === text ? { path } : { path, warning: 'has quotes around it, which are ignored; remove them' })
-}
-
-/** `node check` leaves empty directories. One that cannot be listed may hold data. */
-const holdsData = (path: string): boolean => {
-  try {
-    return existsSync(path) && (!statSync(path).isDirectory() || readdirSync(path).length > 0)
-  } catch {
-    return true
-  }
 }

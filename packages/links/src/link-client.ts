@@ -129,7 +129,7 @@ const separatorsIn = (chunk: Buffer): number => {
 
 const statusText = (status: number, body: JsonObject | undefined): string => {
   if (status >= 300 && status < 400) return `it redirects with status ${status}; set its final URL`
-  if (status === 404 || status === 405) return 'it does not serve links: it runs an older release, or the URL is wrong'
+  if (status === 404 || status === 405) return 'it does not serve links; check its URL'
   const code = typeof body?.error === 'string' && Object.hasOwn(ERRORS, body.error) ? ` ${body.error}` : ''
   return `it answered ${status}${code}${status === 401 || status === 403 ? '; check the token of the link' : ''}`
 }

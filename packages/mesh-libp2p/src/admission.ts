@@ -3,7 +3,6 @@ import { type NoiseComponents, noise } from '@libp2p/noise'
 import { byteStream } from '@libp2p/utils'
 import type { Clock, Log, MeshHandlers, Metrics, Random } from '@rollcall/core'
 import { CERTIFICATE_BYTES, equalBytes, type NodeId, parseNodeId } from '@rollcall/protocol'
-import { FIRST_RELEASE, NEGOTIATION } from './first-release.ts'
 import { ADMISSION_TIMEOUT_MS, REJECTION_LOG_INTERVAL_MS } from './settings.ts'
 
 export interface AdmissionInit {
@@ -17,7 +16,7 @@ export interface AdmissionInit {
 }
 
 type Direction = 'inbound' | 'outbound'
-type Rejected = 'stranger' | 'first release' | 'twin'
+type Rejected = 'stranger' | 'twin'
 
 /**
  * Accepts connections with members of the cluster only (C2). Both sides send their certificate right after the Noise
@@ -87,17 +86,7 @@ export class Admission {
     const id = secured.remotePeer.toString()
     const isOwnKey = id === this.#init.self
     await bytes.write(isOwnKey ? this.#processMark : this.#init.certificate, { signal })
-    const head = await bytes.read({ bytes: NEGOTIATION.length, signal }).catch((error: unknown) => {
-      // Members send their certificate at once. The first release waits for the dialer to negotiate.
-      if (direction === 'inbound') throw error
-      throw new Error(`${id} sent no certificate. It stalled or stopped, or it runs ${FIRST_RELEASE}`, { cause: error })
-    })
-    if (equalBytes(head.subarray(), NEGOTIATION)) {
-      this.reportFirstRelease({ peer: id })
-      throw new Error(`${id} runs ${FIRST_RELEASE}`)
-    }
-    head.append(await bytes.read({ bytes: CERTIFICATE_BYTES - NEGOTIATION.length, signal }))
-    const certificate = head.subarray()
+    const certificate = (await bytes.read({ bytes: CERTIFICATE_BYTES, signal })).subarray()
     const peer = parseNodeId(id)
     if (isOwnKey) {
       // libp2p ends a connection of this process to itself.
@@ -109,12 +98,6 @@ export class Admission {
       )
     }
     return { ...secured, connection: bytes.unwrap() }
-  }
-
-  /** Reports a node of the first release, known by its id or its address. */
-  reportFirstRelease(node: { readonly peer: string } | { readonly address: string }): void {
-    this.#init.metrics.count('dropped_total', { queue: 'mesh_peers', reason: 'not_a_member' })
-    if (this.#isDue('first release')) this.#init.log.warn(`rejected a node that runs ${FIRST_RELEASE}`, node)
   }
 
   #reportTwin(address: string): Error {

@@ -45,7 +45,7 @@ export const createMeshNode = (init: MeshNodeInit): Promise<MeshNode> =>
     logger: quietLogger(init.log),
     nodeInfo: { name: 'rollcall' },
     addresses: { listen: [...init.listen], announce: [...init.announce] },
-    transports: [webSocketTransport(init.pending, (address) => init.admission.reportFirstRelease({ address }))],
+    transports: [webSocketTransport(init.pending)],
     connectionEncrypters: [init.admission.encrypter()],
     streamMuxers: [yamux()],
     connectionGater: init.gater,

@@ -5,7 +5,6 @@ import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { WebSocket } from 'ws'
 import { closeSocket, openSocket } from './client-socket.ts'
-import { isNonce } from './first-release.ts'
 import type { PendingConnections } from './pending-connections.ts'
 import { SOCKET_CLOSE_TIMEOUT_MS, SOCKET_FRAME_BYTES_MAX } from './settings.ts'
 
@@ -20,12 +19,10 @@ import { SOCKET_CLOSE_TIMEOUT_MS, SOCKET_FRAME_BYTES_MAX } from './settings.ts'
  * 5. The listener accepts frames of 100 MiB before any handshake. Legitimate frames are at most
  *    `SOCKET_FRAME_BYTES_MAX`.
  *
- * `onNonce` receives the address of a peer that begins with the nonce of a pre-shared key.
- *
  * The patches rely on internals. If those change, creating the transport or its listener fails.
  */
 export const webSocketTransport =
-  (pending: PendingConnections, onNonce: (address: string) => void) =>
+  (pending: PendingConnections) =>
   (components: WebSocketsComponents): Transport => {
     const transport = webSockets()(components)
     const dial = transport.dial.bind(transport)
@@ -35,7 +32,6 @@ export const webSocketTransport =
     Reflect.set(transport, '_connect', async (address: Multiaddr, dialOptions: { readonly signal?: AbortSignal }) => {
       const socket = await openSocket(address, dialOptions.signal)
       sockets.set(dialOptions, socket)
-      socket.once('message', (frame) => isNonce(frame) && onNonce(address.toString()))
       return socket
     })
     transport.dial = async (address, dialOptions) => {
@@ -49,7 +45,7 @@ export const webSocketTransport =
     }
     transport.createListener = (listenerOptions: CreateListenerOptions): Listener => {
       const listener = createListener(listenerOptions)
-      guardSockets(listener, pending, onNonce)
+      guardSockets(listener, pending)
       const settings = serverSettings(listener)
       Reflect.set(settings, 'closeTimeout', SOCKET_CLOSE_TIMEOUT_MS)
       Reflect.set(settings, 'maxPayload', SOCKET_FRAME_BYTES_MAX)
@@ -59,7 +55,7 @@ export const webSocketTransport =
   }
 
 /** Adds an error listener and a working reset to each accepted socket, and bounds the number of pending connections. */
-const guardSockets = (listener: Listener, pending: PendingConnections, onNonce: (address: string) => void): void => {
+const guardSockets = (listener: Listener, pending: PendingConnections): void => {
   const accept: unknown = Reflect.get(listener, 'onWsServerConnection')
   if (typeof accept !== 'function') throw changed('onWsServerConnection')
   const guarded = (socket: WebSocket, request: IncomingMessage): void => {
@@ -67,7 +63,6 @@ const guardSockets = (listener: Listener, pending: PendingConnections, onNonce: 
     const address = ipPortToMultiaddr(host, remotePort).toString()
     pending.add(address, { host, close: () => socket.terminate() })
     socket.once('close', () => pending.done(address))
-    socket.once('message', (frame) => isNonce(frame) && onNonce(address))
     // The close event that follows suffices.
     socket.on('error', () => undefined)
     const close = socket.close.bind(socket)

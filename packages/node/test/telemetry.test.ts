@@ -148,24 +148,6 @@ describe('metrics', () => {
     assert.equal(clock.pending, 0)
   })
 
-  test('the former states of peers and the quantiles of the lag stand beside the current series', async () => {
-    const metrics = new PromMetrics()
-    metrics.gauge('peers', 2, { state: 'alive' })
-    metrics.gauge('peers', 1, { state: 'dead' })
-    for (const seconds of [9, ...new Array<number>(249).fill(0.001), 0.3])
-      metrics.observe('event_loop_lag_seconds', seconds)
-    const lines = (await metrics.text()).split('\n')
-    for (const line of [
-      'rollcall_peers{state="alive"} 2',
-      'rollcall_peers{state="heard"} 2',
-      'rollcall_peers{state="gone"} 1',
-      'rollcall_event_loop_lag_seconds{quantile="0.5"} 0.001',
-      'rollcall_event_loop_lag_seconds{quantile="1"} 0.3',
-      'rollcall_event_loop_lag_seconds_count 251',
-    ])
-      assert.ok(lines.includes(line), line)
-  })
-
   test('a cleared gauge has no series', async () => {
     const metrics = new PromMetrics()
     metrics.gauge('peer_last_seen_seconds', 7, { peer: 'gone', peer_id: 'x' })

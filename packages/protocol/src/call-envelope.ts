@@ -31,8 +31,8 @@ export interface WindowSession {
   readonly isModel: boolean
   /** The fingerprint of the tool in the registry. Empty if only the caller's session may have the tool. */
   readonly definition: string
-  /** Refuses a tool that is not marked as read-only. Undefined if the node does not say, as in release 0.3. */
-  readonly onlyReads: boolean | undefined
+  /** Refuses a tool that is not marked as read-only. */
+  readonly onlyReads: boolean
   /** As beside the last result of this window. Another watcher, or this one after a restart, answers `session_ended`. */
   readonly holder?: string | undefined
 }
@@ -106,7 +106,7 @@ const sessionIn = (fields: JsonObject): CallEnvelope['session'] | undefined => {
   const { kind, id, name, isModel, definition } = fields
   if (kind === 'client') return { kind, id: optionalText(id) }
   if (kind !== 'window' || typeof name !== 'string' || typeof definition !== 'string') return undefined
-  const onlyReads = typeof fields.onlyReads === 'boolean' ? fields.onlyReads : undefined
+  const onlyReads = fields.onlyReads === true
   return { kind, name, isModel: isModel === true, definition, onlyReads, holder: optionalText(fields.holder) }
 }
 

@@ -37,9 +37,8 @@ export interface Callable extends JsonObject {
   readonly resources?: true
   /** The server may learn the caller's roots. */
   readonly roots?: true
-  /** The watcher serves the own address of the service. One of release 0.3 does not. */
+  /** Every watcher sets this member and the next, because a node of 0.5.0 requires them. */
   readonly address?: true
-  /** The watcher takes a `CallEnvelope`. One before release 0.5 does not. */
   readonly envelope?: true
   /** It is an A2A agent, whose skills are its tools (R14). */
   readonly agent?: true

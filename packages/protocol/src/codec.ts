@@ -169,7 +169,7 @@ export class Reader {
     return this.#left === 1
   }
 
-  /** Returns true if a field is left. Used for fields that earlier releases do not send. */
+  /** Returns true if a field is left. Used for fields that are optional, or that stored data may lack. */
   hasMore(): boolean {
     return this.#left > 0
   }

@@ -64,7 +64,7 @@ export const contentRefIn = (value: Json | undefined): ContentRef | undefined =>
   return Number.isInteger(size) && size > 0 && size <= LIMITS.contentBytesMax ? { hash, size } : undefined
 }
 
-/** Values up to this length stay in the signed text, where nodes of earlier versions can read them. */
+/** Values up to this length stay in the signed text, which saves a second request for them. */
 const INLINE_BYTES_MAX = 2_048
 
 export interface SplitBody {
@@ -122,18 +122,4 @@ export const admitContents = (body: JsonObject, texts: readonly string[] = []): 
     named.push(content)
   }
   return ok(named)
-}
-
-/** Limits of release 0.1, whose nodes reject a record beyond them. */
-const FIRST_LIMITS = { summaryChars: 200, tags: 20 }
-
-/** Returns true if a body has values that nodes without the feature `contents` would reject or misread (V5). */
-export const needsContentsFeature = (body: JsonObject): boolean => {
-  const { summary, tags } = body
-  const isLong =
-    typeof summary === 'string' &&
-    summary.length > FIRST_LIMITS.summaryChars &&
-    [...summary].length > FIRST_LIMITS.summaryChars
-  const areMany = Array.isArray(tags) && tags.length > FIRST_LIMITS.tags
-  return isLong || areMany || LONG_FIELDS.some((field) => contentRefIn(body[field]) !== undefined)
 }

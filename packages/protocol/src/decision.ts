@@ -66,7 +66,7 @@ export const mayCarryOver = ({ carriesOver, earlierPolicies }: Rekey, { kind, po
   return carriesOver && earlierPolicies.length > 0 && policy.replaces.every((id) => earlierPolicies.includes(id))
 }
 
-/** Only a `policy` comes close to it. The other kinds fit into `LIMITS.decisionBytesMax`, which earlier releases enforce. */
+/** Only a `policy` comes close to it. The other kinds fit into `LIMITS.decisionBytesMax`. */
 export const DECISION_BYTES_MAX: number = LIMITS.decisionBytesMax + POLICY_LIMITS.textBytesMax
 
 /** Maximum decisions of all kinds. */

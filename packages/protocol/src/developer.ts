@@ -6,13 +6,7 @@ import { isWellFormedJson, type JsonObject } from './canonical-json.ts'
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { equalBytes } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
-import {
-  areEffective,
-  effectiveOperations,
-  followRegistration,
-  type KeptFields,
-  unknownFields,
-} from './effective-operations.ts'
+import { areEffective, effectiveOperations, followRegistration, unknownFields } from './effective-operations.ts'
 import type { EntryFormat } from './entry-format.ts'
 import { type FieldType, httpUrl, limitedText, removable } from './field-types.ts'
 import { type DeveloperId, developerIdOf, parseDeveloperId } from './ids.ts'
@@ -131,11 +125,10 @@ export const developerChecks = (record: DeveloperRecord): Result<readonly Signat
 export const developerRecordWith = (
   record: DeveloperRecord,
   operations: readonly Operation[],
-  kept?: KeptFields,
 ): Result<DeveloperRecord> => {
   const all = timedOperations([...developerOperationsOf(record), ...operations])
   if (!all.ok) return all
-  const effective = effectiveOperations(all.value, fieldsOf(kept)).map(({ operation }) => operation)
+  const effective = effectiveOperations(all.value, fieldsOf()).map(({ operation }) => operation)
   return makeDeveloperRecord({ id: record.id, publicKey: record.publicKey, operations: effective })
 }
 
@@ -289,8 +282,8 @@ export const developerFieldsSet = (operation: Operation, body: JsonObject): read
 }
 
 /** Returns a function that lists the fields set by an operation. Call it from the newest operation to the oldest. */
-const fieldsOf = (kept?: KeptFields): ((operation: TimedOperation) => readonly string[]) => {
-  const unknown = unknownFields(DEVELOPER_UPDATE_MEMBERS, kept)
+const fieldsOf = (): ((operation: TimedOperation) => readonly string[]) => {
+  const unknown = unknownFields(DEVELOPER_UPDATE_MEMBERS)
   return ({ operation, body }) => {
     const fields = developerFieldsSet(operation, body)
     if (operation.kind === 'register_developer') return ['registration', ...fields]

@@ -53,18 +53,12 @@ export class Newest {
   }
 }
 
-/** Fields for which a merge keeps an update. Nodes without the feature `unknown_fields` accept only `known` (V1). */
-export type KeptFields = 'all' | 'known'
-
 /**
  * Returns a function that lists the members of an update that are not `known`, if they are among the newest such fields.
  * Call it from the newest operation to the oldest.
  */
-export const unknownFields = (
-  known: ReadonlySet<string>,
-  kept: KeptFields = 'all',
-): ((body: JsonObject) => readonly string[]) => {
-  const newest = new Newest(kept === 'all' ? LIMITS.unknownFieldsMax : 0)
+export const unknownFields = (known: ReadonlySet<string>): ((body: JsonObject) => readonly string[]) => {
+  const newest = new Newest(LIMITS.unknownFieldsMax)
   return (body) =>
     Object.keys(body)
       .filter((member) => !known.has(member))

@@ -1,5 +1,4 @@
 import type { SignatureCheck } from './crypto.ts'
-import type { KeptFields } from './effective-operations.ts'
 import type { EntityId } from './ids.ts'
 import type { Operation } from './operation.ts'
 import type { Result } from './result.ts'
@@ -20,5 +19,5 @@ export interface EntryFormat<E extends { readonly id: EntityId }> {
   /** Builds the entry with other operations. Fails like `parse`. */
   readonly rebuild: (entry: E, operations: readonly Operation[]) => Result<E>
   /** Merges more operations of the same registration (M2). Fails like `parse`. */
-  readonly merge: (entry: E, operations: readonly Operation[], kept?: KeptFields) => Result<E>
+  readonly merge: (entry: E, operations: readonly Operation[]) => Result<E>
 }

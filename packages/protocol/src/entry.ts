@@ -4,12 +4,10 @@
  */
 import { type Beat, encodeBeat, readBeat } from './beat.ts'
 import { decodeWith, type Encodable, encode, isUnknownKind, type Reader, reject, rejectUnknown } from './codec.ts'
-import { DEVELOPER_UPDATE_MEMBERS, type DeveloperRecord, developerFormat } from './developer.ts'
+import { type DeveloperRecord, developerFormat } from './developer.ts'
 import type { EntryFormat } from './entry-format.ts'
 import { type EntityId, isEntityId, type NodeId, packEntryId, parseEntryId, unpackEntryId } from './ids.ts'
 import { LIMITS } from './limits.ts'
-import { type Operation, operationContent } from './operation.ts'
-import { UPDATE_MEMBERS } from './profile.ts'
 import { type EntityRecord, recordFormat } from './record.ts'
 import type { Result } from './result.ts'
 import { type ServiceRecord, serviceFormat } from './service.ts'
@@ -47,20 +45,6 @@ export const serviceIn = (entry: Entry | undefined): ServiceRecord | undefined =
 /** Returns the tombstone of a deregistered entity or developer; undefined for all other entries. */
 export const tombstoneIn = (entry: Entry | undefined): Tombstone | undefined =>
   entry?.kind === 'tombstone' ? entry : undefined
-
-/** Returns true if the entry keeps an update only for fields that this version does not know (V1). */
-export const carriesUnknownFields = (entry: Entry): boolean => {
-  if (entry.kind === 'tombstone' || entry.kind === 'service' || entry.updatedAtMs === entry.registeredAtMs) return false
-  // Few updates have such members, and a merge costs several times as much as this search.
-  const members = entry.kind === 'record' ? UPDATE_MEMBERS : DEVELOPER_UPDATE_MEMBERS
-  const hasUnknown = (operation: Operation): boolean => {
-    const content = operation.kind.startsWith('update') ? operationContent(operation) : undefined
-    return content?.ok === true && Object.keys(content.value.body).some((member) => !members.has(member))
-  }
-  if (!formatOf(entry).operations(entry).some(hasUnknown)) return false
-  const known = formatOf(entry).merge(entry, [], 'known')
-  return known.ok && entryBytes(known.value).length < entry.bytes.length
-}
 
 /** An entry in a message, with the newest heartbeat known to the sender as proof that a record is in use (B2). */
 export interface EntryDelta {

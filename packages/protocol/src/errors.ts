@@ -253,13 +253,6 @@ export const ERRORS = {
     meaning: 'The request needs a feature that some nodes of the cluster lack.',
     remedy: 'Upgrade the nodes that the message names.',
   },
-  stamp_future: {
-    http: 422,
-    exit: 4,
-    retryable: false,
-    meaning: 'Deprecated: nodes answer a time that is too far ahead with clock_skew.',
-    remedy: 'Correct the local clock.',
-  },
   call_interrupted: {
     http: 502,
     exit: 5,

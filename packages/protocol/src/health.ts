@@ -37,7 +37,7 @@ export interface Health {
   readonly cause?: string
 }
 
-/** What a node knows of an entity. Nodes of earlier releases and linked registries tell only the first three. */
+/** What a node knows of an entity. Linked registries tell only the first three. */
 export interface Signs {
   readonly isActive: boolean
   readonly isSuspect: boolean

@@ -8,13 +8,7 @@ import { decodeWith, type Encodable, encode, type Reader } from './codec.ts'
 import { equalBytes } from './compare.ts'
 import { type Content, type ContentRef, type ContentSlot, contentRefIn } from './content.ts'
 import type { SignatureCheck } from './crypto.ts'
-import {
-  areEffective,
-  effectiveOperations,
-  followRegistration,
-  type KeptFields,
-  unknownFields,
-} from './effective-operations.ts'
+import { areEffective, effectiveOperations, followRegistration, unknownFields } from './effective-operations.ts'
 import type { EntryFormat } from './entry-format.ts'
 import { type DeveloperId, developerIdOf, type EntityId, entityTypeOf, parseEntityId } from './ids.ts'
 import { PUBLIC_KEY_BYTES } from './keys.ts'
@@ -389,21 +383,17 @@ export const recordChecks = (record: EntityRecord): Result<readonly SignatureChe
 }
 
 /** Merges more operations of the same registration into `record` (M2). Fails like `parseRecord`. */
-export const recordWith = (
-  record: EntityRecord,
-  operations: readonly Operation[],
-  kept?: KeptFields,
-): Result<EntityRecord> => {
+export const recordWith = (record: EntityRecord, operations: readonly Operation[]): Result<EntityRecord> => {
   const all = timedOperations([...operationsOf(record), ...operations])
   if (!all.ok) return all
-  const effective = effectiveOperations(all.value, fieldsOf(kept)).map(({ operation }) => operation)
+  const effective = effectiveOperations(all.value, fieldsOf()).map(({ operation }) => operation)
   return makeRecord({ id: record.id, publicKey: record.publicKey, operations: effective })
 }
 
 /** Returns a function that lists the fields set by an operation. Call it from the newest operation to the oldest. */
-const fieldsOf = (kept?: KeptFields): ((operation: TimedOperation) => readonly string[]) => {
+const fieldsOf = (): ((operation: TimedOperation) => readonly string[]) => {
   const ofNames = nameFields()
-  const unknown = unknownFields(UPDATE_MEMBERS, kept)
+  const unknown = unknownFields(UPDATE_MEMBERS)
   return (one) => {
     const { operation, body } = one
     if (operation.kind === 'bind_name' || operation.kind === 'release_name') return ofNames(one)

@@ -7,22 +7,24 @@ import type { NodeId } from './ids.ts'
 import { LIMITS } from './limits.ts'
 import type { Result } from './result.ts'
 
-/** Features of this version that an older node would reject or misread, each with its description. Append only. */
-export const FEATURES = {
-  unknown_fields: 'updates of fields that a node does not know',
-  purge: 'the purge of tombstones',
-  services: 'services with an owner',
-  suspects: 'reports of suspect entities',
-  contents: 'tools, summaries above 200 characters and more than 20 tags',
-  tokens: 'tokens of the cluster',
-  teams: 'managed teams',
-  rules: 'rules about calls',
-  records: 'records that all nodes share',
-  policy: 'a policy for the whole cluster',
-  keys: 'replaced keys and tokens, and revocations without the key',
-} as const
-export type Feature = keyof typeof FEATURES
-export const FEATURE_NAMES = Object.keys(FEATURES) as readonly Feature[]
+/**
+ * What a node announces that it supports (V5). A node of 0.5.0 refuses a member that lacks a feature in use, so no name may go.
+ * Every supported version has all of these, so nothing waits for them.
+ */
+export const FEATURE_NAMES = [
+  'unknown_fields',
+  'purge',
+  'services',
+  'suspects',
+  'contents',
+  'tokens',
+  'teams',
+  'rules',
+  'records',
+  'policy',
+  'keys',
+] as const
+export type Feature = (typeof FEATURE_NAMES)[number]
 
 export interface Report {
   /** Number of the process, as in its status. */
@@ -57,7 +59,7 @@ export interface Report {
   readonly duplicates: readonly NodeId[]
   /** The node requires a token for reads (P5). */
   readonly isPrivate: boolean
-  /** The node accepts registrations of anyone. Earlier versions do not report it. */
+  /** The node accepts registrations of anyone. */
   readonly isOpenToAll: boolean
   /** Fingerprint of its rules, or empty if it has none (Q3). */
   readonly rules: Uint8Array

@@ -32,7 +32,7 @@ export type ServerFrame =
       readonly limits: { readonly frame_bytes: number; readonly entities: number; readonly health_bytes: number }
       /** URLs of other nodes for failover. */
       readonly nodes: readonly string[]
-      /** Reasons that a goodbye may state. Nodes of version 0.1 accept none. */
+      /** Reasons that a goodbye may state. */
       readonly goodbye_reasons?: readonly string[]
       /** Time of the latest operation of each entity that this hello has added, by id (M9). */
       readonly updated_ms?: Readonly<Record<string, number>>

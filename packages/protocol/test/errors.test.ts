@@ -53,7 +53,6 @@ describe('every error has a description', () => {
       validation_failed: 422,
       form_mismatch: 409,
       feature_unavailable: 409,
-      stamp_future: 422,
       id_mismatch: 422,
       clock_skew: 422,
       protocol_incompatible: 426,

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  carriesUnknownFields,
   decodeReport,
   decodeTransitions,
   deltaLayout,
@@ -32,11 +31,7 @@ test('V1: a record carries the latest update of a field that this version does n
   const carried = unwrap(recordWith(bare, [first, second]))
   assert.deepEqual(operationsOf(carried).slice(1), [first, second])
   assert.equal(carried.profile.summary, 'b')
-  assert.ok(carriesUnknownFields(carried))
   assert.deepEqual(operationsOf(unwrap(recordWith(carried, [third]))).slice(1), [second, third])
-  const known = unwrap(recordWith(bare, [first, second], 'known'))
-  assert.deepEqual(operationsOf(known).slice(1), [second])
-  assert.ok(!carriesUnknownFields(known))
 })
 
 test('V1, M8: unknown fields are bounded, and the order of merges does not change which ones stay', async () => {

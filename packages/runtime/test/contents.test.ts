@@ -12,9 +12,9 @@ import {
 } from '@rollcall/protocol'
 import { MemoryStore } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
-import { TestCluster, type TestNode, withCluster } from './support/cluster.ts'
+import { type TestCluster, type TestNode, withCluster } from './support/cluster.ts'
 import { Developer } from './support/developer.ts'
-import { gossipOf, startOld } from './support/other-version.ts'
+import { gossipOf } from './support/other-version.ts'
 
 const CALLER = { requestId: 'r', address: '127.0.0.1' }
 
@@ -178,16 +178,4 @@ test('K4: contents count for the capacity of a node and the quota of a developer
     },
     { entitiesMax: 32, entitiesPerDeveloperMax: 12 },
   )
-})
-
-test('V5: long values are refused while a member would reject them, and short ones are not', async () => {
-  const cluster = new TestCluster(3)
-  await cluster.start()
-  await cluster.node(2).stop()
-  await startOld(cluster, cluster.node(2))
-  await cluster.pass(12_000)
-  for (const fields of [{ summary: 'x'.repeat(201) }, { tags: Array(21).fill('a') }, { tools: toolsOf(1, 1) }])
-    assert.match(await register(cluster, cluster.node(0), new Agent(1), fields), /^feature_unavailable: .* node-2$/)
-  assert.equal(await register(cluster, cluster.node(0), new Agent(1), { summary: '🌊'.repeat(200) }), 'ok')
-  await cluster.stop()
 })

@@ -1,43 +1,56 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { carriesUnknownFields, deltaLayout, entryDelta, makeRecord, recordIn } from '@rollcall/protocol'
+import {
+  deltaLayout,
+  entryDelta,
+  FEATURE_NAMES,
+  formatPolicySettings,
+  makeRecord,
+  parsePolicySettings,
+  signDecision,
+} from '@rollcall/protocol'
+import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
-import { FAST, type TestNode, withCluster } from './support/cluster.ts'
-import { gossipOf, startAs, startOld } from './support/other-version.ts'
+import { FAST, withCluster } from './support/cluster.ts'
+import { gossipOf, startAs } from './support/other-version.ts'
 
-const isCarried = (node: TestNode, agent: Agent): boolean => {
-  const record = recordIn(node.state.entities.get(agent.id)?.entry)
-  assert.ok(record)
-  return carriesUnknownFields(record)
-}
+const without = (feature) => (report) => ({ ...report, supported: report.supported.filter((one) => one !== feature) })
 
-test('V1, V5: an update of an unknown field fails while an old node is a member, and is carried after its upgrade', () =>
+for (const feature of FEATURE_NAMES)
+  test(`V5, V6: a node without the feature ${feature} is refused until its upgrade`, () =>
+    withCluster(
+      2,
+      async (cluster) => {
+        const [node, old] = [cluster.node(0), cluster.node(1)]
+        await old.stop()
+        await startAs(cluster, old, without(feature))
+        await cluster.pass(3_000)
+        assert.match(node.warned.join(), /node-1 is refused: its version .* is too old for this cluster/)
+        assert.equal(node.cluster().healthy, false)
+        await old.stop()
+        await cluster.until(old.start())
+        await cluster.pass(5_000)
+        assert.deepEqual([node.cluster().healthy, node.cluster().warnings], [true, []])
+      },
+      FAST,
+    ))
+
+test('P10: under a policy, a node that does not know policies learns of no entity', () =>
   withCluster(
     2,
     async (cluster) => {
-      const [node, old, agent] = [cluster.node(0), cluster.node(1), new Agent(0)]
+      const [node, old, before, after] = [cluster.node(0), cluster.node(1), new Agent(0), new Agent(1)]
       await old.stop()
-      await startOld(cluster, old)
+      await startAs(cluster, old, without('policy'))
       await cluster.pass(3_000)
-      await node.register(agent, { tools: ['search'] })
-      // No node shows this value, so its client sends it at each start.
-      await node.update(agent, { tools: ['search'] })
-      await assert.rejects(node.update(agent, { pricing_plan: 'a' }), /upgrade or forget node-1$/)
-      // An old node would reject a record that keeps the first of these updates.
-      await node.update(agent, { summary: 'a', pricing_plan: 'a' })
-      await node.update(agent, { summary: 'b' })
-      assert.equal(isCarried(node, agent), false)
-
-      await old.stop()
-      old.settings = {}
-      await cluster.until(old.start())
-      await cluster.pass(3_000)
-      await node.update(agent, { pricing_plan: 'b' })
+      await node.register(before)
+      const policy = { replaces: [], text: formatPolicySettings(parsePolicySettings('{"access":{"read":"token"}}')) }
+      const decision = { kind: 'policy', subjects: [], policy, issuedAtMs: Math.floor(node.nowMs()) }
+      await cluster.until(node.registry.cluster.decide(signDecision(testClusterSigner, decision)))
       await cluster.pass(1_000)
-      for (const one of cluster.nodes) {
-        assert.equal(isCarried(one, agent), true)
-        assert.deepEqual([...one.state.usedFeatures], ['unknown_fields'])
-      }
+      await node.register(after)
+      await cluster.pass(10_000)
+      assert.deepEqual([...old.state.entities.keys()], [before.id])
     },
     FAST,
   ))

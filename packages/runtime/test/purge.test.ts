@@ -6,7 +6,7 @@ import { MemoryStore } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
 import { FAST, type TestCluster, type TestNode, withCluster } from './support/cluster.ts'
 import { Developer } from './support/developer.ts'
-import { gossipOf, startOld } from './support/other-version.ts'
+import { gossipOf } from './support/other-version.ts'
 
 const CONTEXT = { requestId: 'r', address: '127.0.0.1' }
 /** The retention, one step of the cutoff, and the exchange of the reports. */
@@ -201,45 +201,6 @@ test('T4a: nodes with different retentions purge together, after the longer one'
       await cluster.pass(PURGED_MS)
       for (const { state } of cluster.nodes) assert.equal(state.counts.tombstones, 0)
       assert.equal(digestsOf(cluster.nodes).size, 1)
-    },
-    FAST,
-  ))
-
-test('V5, V6: the purge waits for an old member, also while it is down; afterwards an old node is refused', () =>
-  withCluster(
-    2,
-    async (cluster) => {
-      const [node, old] = [cluster.node(0), cluster.node(1)]
-      const warnings = () =>
-        node
-          .cluster()
-          .warnings.map(({ kind, text }) => `${kind}: ${text}`)
-          .join()
-      await old.stop()
-      await startOld(cluster, old)
-      await cluster.pass(3_000)
-      await old.stop()
-      await node.stop()
-      await cluster.until(node.start())
-      await cluster.pass(11_000)
-      await comeAndGo(cluster, node, agentsFrom(0, 2))
-      await cluster.pass(PURGED_MS)
-      assert.equal(node.state.counts.tombstones, 2)
-      assert.match(warnings(), /feature_waiting: the cluster cannot use the purge of tombstones yet; start node-1 /)
-
-      old.settings = {}
-      await cluster.until(old.start())
-      await cluster.pass(5_000)
-      assert.deepEqual([node.state.counts.tombstones, warnings()], [0, ''])
-
-      await node.register(new Agent(9))
-      await old.stop()
-      old.store = new MemoryStore()
-      await startOld(cluster, old)
-      await cluster.pass(5_000)
-      assert.match(warnings(), /^node_refused: node-1 is refused: its version 0.1.0 does not support the purge/)
-      assert.match(node.warned.join(), /node-1 is refused/)
-      assert.equal(node.cluster().healthy, false)
     },
     FAST,
   ))

@@ -6,7 +6,7 @@ import { MemoryStore } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
 import { FAST, TestCluster, type TestNode, withCluster } from './support/cluster.ts'
 import { Developer } from './support/developer.ts'
-import { gossipOf, startOld } from './support/other-version.ts'
+import { gossipOf } from './support/other-version.ts'
 import { Service, secretKey } from './support/service.ts'
 
 const CALLER = { requestId: 'r', address: '127.0.0.1' }
@@ -272,19 +272,4 @@ test('O5, O6: the earliest claim holds the bare name, and the entities of a deve
     await cluster.pass(300)
     assert.deepEqual(holders(), [theirs.id, theirs.id])
   })
-})
-
-test('V5: no service is created while a member does not know services', async () => {
-  const cluster = new TestCluster(3)
-  const node = cluster.node(0)
-  await cluster.start()
-  await cluster.node(2).stop()
-  await startOld(cluster, cluster.node(2))
-  await cluster.pass(12_000)
-  const refused = await cluster.until(node.registry.services.apply(checkout.creation(node.nowMs(), first), CALLER))
-  assert.match(
-    refused.ok ? '' : refused.message,
-    /not all nodes support services with an owner; upgrade or forget node-2/,
-  )
-  await cluster.stop()
 })

@@ -5,7 +5,7 @@ import { routable, type Session } from '@rollcall/core'
 import { deltaLayout, type GoodbyeReason } from '@rollcall/protocol'
 import { Agent } from './support/agent.ts'
 import { type TestCluster, type TestNode, withCluster } from './support/cluster.ts'
-import { gossipOf, startOld } from './support/other-version.ts'
+import { gossipOf } from './support/other-version.ts'
 
 const agent = new Agent(1)
 
@@ -218,22 +218,5 @@ test('U7: all nodes show the reason of a goodbye, also from a draining node and 
     await other.stop()
     await cluster.until(other.start())
     assert.deepEqual(await shown(cluster), all('exited', 2))
-  })
-})
-
-test('V5: a lost connection is reported only when every member would announce that the entity moved to it', async () => {
-  await withCluster(3, async (cluster) => {
-    await cluster.node(2).stop()
-    await startOld(cluster, cluster.node(2))
-    await cluster.pass(12_000)
-    const session = await connect(cluster, cluster.node(0))
-    session.close()
-    await cluster.pass(5_000)
-    assert.deepEqual(await shown(cluster), all('active'))
-    await cluster.node(2).stop()
-    cluster.node(2).settings = {}
-    await cluster.until(cluster.node(2).start())
-    await cluster.pass(12_000)
-    assert.deepEqual(await shown(cluster), all('active suspect'))
   })
 })

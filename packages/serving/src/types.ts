@@ -74,7 +74,7 @@ export interface ServerDescription {
 
 /** A call that has ended. It has neither arguments nor the result. */
 export interface WatcherCall {
-  /** As in the log of the nodes. Those of release 0.3 send none. */
+  /** As in the log of the nodes. */
   readonly id: string | undefined
   readonly at: string
   readonly caller: string

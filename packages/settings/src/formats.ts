@@ -50,27 +50,11 @@ const readUrl = (text: string): Reading<string> => {
   return isBare ? { value, warning: `has no scheme; using ${value}` } : { value }
 }
 
-/** Returns a URL that earlier releases accepted. A node with such a setting must still start. */
-const formerUrl = (text: string): URL | undefined => {
-  const url = URL.canParse(text) ? new URL(text) : undefined
-  return url !== undefined && /^https?:$/.test(url.protocol) && url.search + url.hash === '' ? url : undefined
-}
-
-const readPublishedUrl = (text: string): Reading<string> => {
-  const reading = readUrl(text)
-  const former = formerUrl(text)
-  if ('value' in reading || former === undefined) return reading
-  const repaired = readUrl(former.origin + former.pathname)
-  const value = 'value' in repaired ? repaired.value : ''
-  return { value, warning: `is not used as written: ${reading.cause}. Using ${value || 'the default'}` }
-}
-
 const readOrigin = (text: string): Reading<string> => {
   if (text === '*') return { value: text }
   const reading = readUrl(text)
-  if ('value' in reading)
-    return new URL(reading.value).pathname === '/' ? reading : { cause: 'an origin has no path; remove it' }
-  return formerUrl(text)?.origin === text ? { value: text, warning: `may never match: ${reading.cause}` } : reading
+  if (!('value' in reading)) return reading
+  return new URL(reading.value).pathname === '/' ? reading : { cause: 'an origin has no path; remove it' }
 }
 
 const readNetwork = (text: string): Reading<string> => {
@@ -101,7 +85,7 @@ export const FORMATS = {
     words: 'HOST:PORT or a WebSocket multiaddr such as /dns4/node-b/tcp/9001/ws',
     read: (text) => readingOf(parseMultiaddr(text)),
   },
-  optional_url: { words: 'empty or an http:// or https:// URL without a query', read: optional(readPublishedUrl) },
+  optional_url: { words: 'empty or an http:// or https:// URL without a query', read: optional(readUrl) },
   base_url: { words: 'an http:// or https:// URL without a query', read: readUrl },
   developer_id: { words: 'a developer id (zns:dev:…)', read: (text) => valid(parseDeveloperId(text.toLowerCase())) },
   peer_id: { words: 'a node id (12D3KooW…)', read: (text) => valid(parseNodeId(text)) },

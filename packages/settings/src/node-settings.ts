@@ -196,7 +196,6 @@ export const NODE_SETTINGS = [
     kind: 'integer',
     unit: 'bytes',
     min: 4096,
-    // Nodes of version 0.1 reject longer messages.
     max: 256 * 1024,
     default: 65_536,
     reason:

@@ -14,8 +14,6 @@ interface Described {
    * One or two sentences: the effect of the setting and the cost of higher or lower values. Written to default.toml.
    */
   readonly reason: string
-  /** The setting causes a warning. `reason` then says what replaces it. */
-  readonly deprecated?: true
   /** Every table needs this field, with a value that is not empty. */
   readonly required?: true
   /** The value is never shown. */

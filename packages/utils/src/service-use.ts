@@ -1,6 +1,6 @@
 /** Answers "Can I use this service?" in the words that the dashboard and the command share. The node decides. */
 
-/** The member `calls` of a service. Nodes before release 0.5 send neither `login` nor `allowed`. */
+/** The member `calls` of a service. */
 export interface ServiceCalls {
   readonly callable: boolean
   readonly reason?: string

@@ -1,17 +1,18 @@
 /** Follows docs/tutorial.md as it is printed. A network of its own leaves its ports free. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { Running } from '../../../packages/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
-import { killWithThisProcess } from './node-process.ts'
+import { canIsolate } from '../../clients/support/isolated.ts'
+import { killWithThisProcess, ROLLCALL } from './node-process.ts'
 import { until, within } from './wait.ts'
 
 const WAIT_MS = 90_000
-const PARTS = readFileSync(join(repoRoot, 'docs/tutorial.md'), 'utf8')
-  .split(/^## (?=\d)/m)
-  .slice(1)
+export const TUTORIAL = readFileSync(join(repoRoot, 'docs/tutorial.md'), 'utf8')
 /** Code blocks, and the sentences that tell the reader to do something. */
 const STEPS = /^```(?<kind>\w+)\n(?<code>.*?)^```$|Save [^`]*? as `(?<file>[^`]+)`|(?<stop>Press Ctrl-C)/gms
 
@@ -101,7 +102,7 @@ class Terminals {
 }
 
 /** Follows the first `parts` in a folder in which rollcall is installed. Returns the number of commands. */
-export const followTutorial = async (folder: string, parts = PARTS.length): Promise<number> => {
+export const followTutorial = async (folder: string, parts = Infinity, page = TUTORIAL): Promise<number> => {
   const holder = spawn('unshare', [
     '--user',
     '--map-root-user',
@@ -117,7 +118,11 @@ export const followTutorial = async (folder: string, parts = PARTS.length): Prom
   let [name, typed] = ['', 0]
   try {
     await network.printed(/up/)
-    for (const { groups } of PARTS.slice(0, parts).join('').matchAll(STEPS)) {
+    for (const { groups } of page
+      .split(/^## (?=\d)/m)
+      .slice(1, 1 + parts)
+      .join('')
+      .matchAll(STEPS)) {
       const { kind, code, file, stop } = groups
       if (file !== undefined) name = file
       else if (stop !== undefined) await terminals.interrupt()
@@ -136,4 +141,17 @@ export const followTutorial = async (folder: string, parts = PARTS.length): Prom
       holder.kill()
     })
   }
+}
+
+export const testTutorial = (page: string): void => {
+  const skip = !canIsolate() && 'network namespaces are not available'
+  test('the commands of the tutorial work in a row, and print what it shows', { skip }, async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'rollcall-tutorial-'))
+    t.after(() => rmSync(folder, { recursive: true, force: true }))
+    // The tests of the tarball and of the git URL install it.
+    mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+    symlinkSync(ROLLCALL, join(folder, 'node_modules/.bin/rollcall'))
+    writeFileSync(join(folder, 'package.json'), '{}')
+    assert.ok((await followTutorial(folder, Infinity, page)) > 20)
+  })
 }

@@ -5,7 +5,6 @@
 import { base16, fromUtf8, type NodeId, parseJsonObject, utf8 } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
-import { isAboutAccess } from '../event-types.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from './ledger.ts'
 import { isRow, ROW_BYTES_MAX } from './rows.ts'
@@ -22,21 +21,19 @@ const BEHIND_MS = 30_000
 const PAGE_BYTES = 128 * 1024
 
 const Run = Type.String({ maxLength: 64 })
-/** The node can send the events that `isAboutAccess` selects. */
-const KnowsAccess = Type.Optional(Type.Boolean())
+/** A node of 0.5.0 withholds the events about access from a peer that does not send this. */
+const ABILITIES = { knowsAccess: true }
 const Push = Type.Object({
   run: Run,
-  knowsAccess: KnowsAccess,
   receivers: Type.Array(Type.String({ maxLength: 64 }), { maxItems: 1_000 }),
   rows: Type.Array(Type.Unknown()),
   hasMore: Type.Boolean(),
 })
-const Answer = Type.Object({ run: Run, knowsAccess: KnowsAccess })
+const Answer = Type.Object({ run: Run })
 
 interface Peer {
   /** Its process. Undefined if it has no receivers or has not answered. */
   run?: string | undefined
-  knowsAccess?: boolean | undefined
   receivers: readonly string[]
   /** Number of the last change that this process of the peer has confirmed. */
   sent: number
@@ -99,7 +96,7 @@ export class Exchange {
     if (!Value.Check(Push, push)) throw new Error('malformed list of alerts')
     const { clock, metrics, registry } = this.#init
     const peer = this.#peer(from)
-    if (peer.run !== push.run) Object.assign(peer, { run: push.run, knowsAccess: push.knowsAccess, sent: 0 })
+    if (peer.run !== push.run) Object.assign(peer, { run: push.run, sent: 0 })
     Object.assign(peer, { receivers: push.receivers, heardMs: clock.monotonicMs(), pausedMs: 0 })
     peer.moreSinceMs = push.hasMore ? (peer.moreSinceMs ?? peer.heardMs) : undefined
     // An event from the future would stay the latest of its subject, and such a horizon would silence all.
@@ -109,7 +106,7 @@ export class Exchange {
       if (isValid && utf8(JSON.stringify(row)).length <= ROW_BYTES_MAX) this.#ledger.merge(row, push.run)
       else metrics.count('dropped_total', { queue: 'alerts', reason: 'invalid' })
     }
-    return utf8(JSON.stringify({ run: this.#run, knowsAccess: true }))
+    return utf8(JSON.stringify({ run: this.#run, ...ABILITIES }))
   }
 
   #heard(): (readonly [NodeId, Peer])[] {
@@ -133,7 +130,7 @@ export class Exchange {
         const { upTo, ...page } = this.#pageFor(peer)
         const push: Static<typeof Push> = {
           run: this.#run,
-          knowsAccess: true,
+          ...ABILITIES,
           receivers: [...this.#receivers()],
           ...page,
         }
@@ -143,7 +140,6 @@ export class Exchange {
         const answer = parseJsonObject(fromUtf8(bytes) ?? '')
         if (peer.run !== run && !Value.Check(Answer, answer)) continue
         peer.run = Value.Check(Answer, answer) ? answer.run : undefined
-        peer.knowsAccess = answer?.knowsAccess === true
         peer.sent = peer.run === run && peer.sent === sent ? upTo : 0
       } while (peer.run !== undefined && peer.sent < this.#ledger.head)
     } catch (error) {
@@ -153,7 +149,7 @@ export class Exchange {
     if (peer.run === undefined) peer.pausedMs = clock.monotonicMs() + ASK_AGAIN_MS
   }
 
-  #pageFor({ run, sent, knowsAccess }: Peer): {
+  #pageFor({ run, sent }: Peer): {
     readonly rows: unknown[]
     readonly hasMore: boolean
     readonly upTo: number
@@ -164,7 +160,7 @@ export class Exchange {
     let bytes = 0
     for (const { row, number, source } of this.#ledger.changesAfter(sent)) {
       if (bytes >= PAGE_BYTES) return { rows, hasMore: true, upTo: number - 1 }
-      if (source === run || (!knowsAccess && row.kind === 'event' && isAboutAccess(row))) continue
+      if (source === run) continue
       rows.push(row)
       bytes += Buffer.byteLength(JSON.stringify(row))
     }

@@ -1,7 +1,7 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 
 import type { Clock } from '@rollcall/core'
-import { ALERT_TYPES, isAboutAccess, isOpen, typeOf } from '../event-types.ts'
+import { ALERT_TYPES, isOpen, typeOf } from '../event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, isSettled, keyOf, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
@@ -75,9 +75,7 @@ export class Backlog {
       lastMs = Math.max(lastMs, readyMs)
     }
     const isDue = firstMs <= nowMs && (nowMs - lastMs >= QUIET_MS || nowMs - firstMs >= GROUP_MS)
-    const [first] = isDue ? events.sort(byTime) : []
-    if (first === undefined) return []
-    return events.filter((event) => isAboutAccess(event) === isAboutAccess(first)).slice(0, MESSAGE_EVENTS_MAX)
+    return isDue ? events.sort(byTime).slice(0, MESSAGE_EVENTS_MAX) : []
   }
 
   /** Returns true if the receiver has got this event, or would have before the ledger forgot. */

@@ -12,7 +12,7 @@ export interface Receiver extends Pick<ReceiverSettings, 'name' | 'url' | 'forma
   readonly filters: readonly Filter[]
 }
 
-/** Earlier releases reported these events under another type, and filters for that type still get them. */
+/** A filter for the general type also gets these special cases of it. */
 const STOOD_FOR: Readonly<Record<string, string>> = { 'watcher.down': 'entity.down', 'service.stopped': 'service.down' }
 
 type Filter = Pick<ReceiverSettings, 'teams' | 'labels' | 'types'>

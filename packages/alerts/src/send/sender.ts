@@ -13,7 +13,7 @@ import { afterAttempt, GONE, problemOf } from './outcome.ts'
 import { type Receiver, wants } from './receiver.ts'
 
 const TIMEOUT_MS = 15_000
-/** Clients before 0.5.0 give up on a node after five seconds. */
+/** Somebody waits for a test, and an edge node must answer before its own limit. */
 const TEST_TIMEOUT_MS = 4_000
 /** Time that each node leaves to the one before it. */
 const TURN_MS = 3_000

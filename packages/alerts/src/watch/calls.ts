@@ -10,7 +10,7 @@ import type { AlertEvent } from '../ledger/rows.ts'
 import { closing, type Description, recoveryMs, type Scene, type Verdict } from './finding.ts'
 import { describeService } from './services.ts'
 
-/** Nodes of earlier releases would end an alert whose subject looks like an entity that they do not have. */
+/** Keeps the subject apart from the id of the service, which has alerts of its own. */
 export const CALLS_PREFIX = 'calls:'
 /** No event tells of a tunnel, so the offered services are read at this interval. */
 const READ_MS = 1_000

@@ -130,13 +130,9 @@ const filterOf = ({
   }))
 }
 
-const missingJson = ({
-  unanswered,
-  outdated,
-  gaps,
-}: Merged): Pick<CallSummaryJson, 'unanswered' | 'outdated' | 'gaps'> => ({
+const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unanswered' | 'outdated' | 'gaps'> => ({
   unanswered: [...unanswered],
-  outdated: [...outdated],
+  outdated: [],
   gaps: gaps.map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) })),
 })
 

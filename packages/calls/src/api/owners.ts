@@ -27,7 +27,6 @@ const OF_OWNER = 'Requires a token or login of its team, or of an admin.'
 const LIMIT_MS = { restart: 13_000, exposures: 3_000, diagnosis: 13_000 }
 const TEXT_CHARS_MAX = 1_000
 const EXPOSURES_MAX = 100
-const TOO_OLD = fail('feature_unavailable', 'its watcher is older than release 0.5; restart that watcher instead')
 
 const MAY_HAVE = 'its watcher has not answered, but may have begun the restart'
 const SILENCES: Readonly<Record<string, string>> = {
@@ -70,9 +69,12 @@ const askWatchers = async (
   if (present.length === 0) return fail('agent_offline', `no watcher of ${service} is connected`)
   const ask = async (entity: EntityView): Promise<Told> => ({
     entity,
-    answer: entity.record.profile.callable?.envelope
-      ? await dispatcher.askWatcher(entity, OWNER_PATHS[what], { ...fields, caller: principal.subject }, LIMIT_MS[what])
-      : TOO_OLD,
+    answer: await dispatcher.askWatcher(
+      entity,
+      OWNER_PATHS[what],
+      { ...fields, caller: principal.subject },
+      LIMIT_MS[what],
+    ),
   })
   return ok({ service, told: await Promise.all(present.map(ask)) })
 }
@@ -90,7 +92,6 @@ const restartJson = ({ entity, answer }: Told): RestartJson['instances'][number]
 }
 
 const stepsJson = ({ entity, answer }: Told): DiagnosisJson['steps'] => {
-  if (answer === TOO_OLD) return []
   const told = answer.ok
     ? [answer.value.steps].flat().filter(isJsonObject)
     : [{ step: 'address', ok: false, text: answer.code in SILENCES ? 'the watcher does not answer' : answer.message }]
@@ -118,9 +119,7 @@ export const ownerRoutes = (dispatcher: Dispatcher, redirectUri: string): readon
     handler: async (call) => {
       const asked = await askWatchers(dispatcher, call, call.body.service, 'diagnosis', { redirectUri })
       if (!asked.ok) return asked
-      const { told } = asked.value
-      const outdated = told.flatMap(({ entity, answer }) => (answer === TOO_OLD ? watcherNameOf(entity) : []))
-      return ok({ steps: told.flatMap(stepsJson), outdated })
+      return ok({ steps: asked.value.told.flatMap(stepsJson), outdated: [] })
     },
   }),
   route({

@@ -48,7 +48,6 @@ export const Filter = Type.Object({
   name: Type.Optional(Type.String()),
   tool: Type.Optional(Type.String()),
   subject: Type.Optional(Type.String()),
-  /** Nodes of release 0.4 ignore this member and the next. */
   note: Type.Optional(Type.String()),
   requestId: Type.Optional(Type.String()),
   /** Asks for the finished calls after this one, oldest first. */
@@ -87,7 +86,7 @@ export type Gap = Static<typeof Gap>
 export const PAGE_VERSION = 1
 
 export const Page = Type.Object({
-  /** Absent up to release 0.4. */
+  /** A node of 0.5.0 ignores some pages without it. */
   version: Type.Optional(Type.Integer()),
   lines: Type.Array(Line),
   /** Further lines were not read. */

@@ -10,8 +10,6 @@ import {
   fromBytes,
   type Gap,
   type Line,
-  matches,
-  PAGE_VERSION,
   type Page,
   Position,
   START,
@@ -28,8 +26,6 @@ export interface NamedNode {
 export interface Merged {
   readonly hasMore: boolean
   readonly unanswered: readonly NamedNode[]
-  /** Nodes of earlier releases. They are `unanswered` too if they do not know a filter. */
-  readonly outdated: readonly NamedNode[]
   /** Nodes that have left the cluster within the time that was asked for. */
   readonly gaps: readonly Gap[]
 }
@@ -63,13 +59,8 @@ export class MergedLog {
 
   /** Newest first. */
   async latest(filter: Filter): Promise<MergedLines> {
-    const { answers, ...merged } = await this.#askAll(
-      filter,
-      () => ({}),
-      () => true,
-    )
-    // Nodes of release 0.3 know neither the filter of the tool nor that of the caller.
-    const lines = linesIn(answers).filter((line) => matches(line, filter))
+    const { answers, ...merged } = await this.#askAll(filter, () => ({}))
+    const lines = linesIn(answers)
     const newest = lines.sort((one, other) => other.atMs - one.atMs).slice(0, filter.limit)
     return { ...merged, lines: newest, hasMore: merged.hasMore || lines.length > filter.limit }
   }
@@ -78,7 +69,7 @@ export class MergedLog {
   async after(filter: Filter, cursor: Cursor): Promise<MergedLines & { readonly cursor: string }> {
     const limit = Math.max(1, Math.floor(filter.limit / this.#nodes().length))
     const ownPart = (node: NamedNode): Partial<Filter> => ({ limit, after: cursor[placeOf(node)] ?? START })
-    const { answers, ...merged } = await this.#askAll(filter, ownPart, ({ last }) => last !== undefined)
+    const { answers, ...merged } = await this.#askAll(filter, ownPart)
     const kept = merged.unanswered.map((node) => [placeOf(node), cursor[placeOf(node)] ?? START])
     const moved = answers.map(({ node, page }) => [placeOf(node), page.last])
     const lines = linesIn(answers).sort((one, other) => one.atMs - other.atMs)
@@ -86,11 +77,7 @@ export class MergedLog {
   }
 
   async summary(filter: Filter, periodMs: number): Promise<MergedSummary> {
-    const { answers, ...merged } = await this.#askAll(
-      filter,
-      () => ({ periodMs }),
-      ({ summary }) => summary !== undefined,
-    )
+    const { answers, ...merged } = await this.#askAll(filter, () => ({ periodMs }))
     const counter = new Counter()
     for (const { page } of answers) if (page.summary !== undefined) counter.addSummary(page.summary)
     const oldest = answers.flatMap(({ page }) => page.oldest ?? [])
@@ -110,11 +97,9 @@ export class MergedLog {
     ]
   }
 
-  /** @param isUnderstood returns false for the page of a node that is too old for this question. */
   async #askAll(
     filter: Filter,
     ownPart: (node: NamedNode) => Partial<Filter>,
-    isUnderstood: (page: Page) => boolean,
   ): Promise<Merged & { readonly answers: readonly Answer[] }> {
     const nodes = this.#nodes()
     const settled = await Promise.allSettled(
@@ -123,18 +108,14 @@ export class MergedLog {
         return at === 0 ? this.#log.find(asked) : askPeerForLog(this.#host, node.node_id as NodeId, asked)
       }),
     )
-    const all = nodes.flatMap((node, at) => {
+    const answers = nodes.flatMap((node, at) => {
       const one = settled[at]
       return one && 'value' in one && one.value ? { node, page: one.value } : []
     })
-    const outdated = all.filter(({ page }) => (page.version ?? 0) < PAGE_VERSION).map(({ node }) => node)
-    const ignoring = (filter.note ?? filter.requestId) === undefined ? [] : outdated
-    const answers = all.filter(({ node, page }) => isUnderstood(page) && !ignoring.includes(node))
     const told = answers.flatMap(({ page }) => page.gaps ?? []).sort((one, other) => one.goneMs - other.goneMs)
     const gaps = [...new Map(told.map((gap) => [gap.nodeId, gap])).values()]
     return {
       answers,
-      outdated,
       hasMore: answers.some(({ page }) => page.isCut),
       unanswered: nodes.filter((node) => !answers.some((answer) => answer.node === node)),
       gaps: gaps.filter(

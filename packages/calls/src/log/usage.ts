@@ -44,6 +44,6 @@ export const uncalledJson = (
   return {
     services: uncalled.map(({ service }) => titleOf(service)).sort(compareText),
     since: isoTime(found.sinceMs),
-    complete: !found.hasMore && [...found.unanswered, ...found.outdated, ...found.gaps].length === 0,
+    complete: !found.hasMore && [...found.unanswered, ...found.gaps].length === 0,
   }
 }

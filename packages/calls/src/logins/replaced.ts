@@ -41,8 +41,8 @@ export const noteHolder = async (
   const plan = (): Result<RulePlan> =>
     ok({ drafts: [{ ...keyOf(registry, account), isOn: true, values: holders }], deeds: [] })
   const stored = await registry.rules.change(plan, context)
-  // People can still connect during an upgrade, and beyond the limit. In both cases they have no such rule yet.
-  if (stored.ok || stored.code === 'feature_unavailable') return undefined
+  if (stored.ok) return undefined
+  // People can still connect beyond the limit, and then have no such rule.
   if (stored.code !== 'registry_full')
     return fail(
       stored.code,

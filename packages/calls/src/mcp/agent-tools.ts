@@ -59,7 +59,7 @@ const FirstInput = z.object({
   protocol: z.enum(['mcp', 'a2a', 'api']).optional().describe('Returns only agents that speak this protocol.'),
 })
 
-/** Release 0.1 dropped these arguments, so an invalid one is ignored instead of refused. */
+/** Models often get a filter wrong. They then get results and a warning, which saves them a turn. */
 const LaterInput = z.object({
   version: z.string().max(LIMITS.versionCharsMax).optional().describe('Returns only instances of this version.'),
   labels: texts('Returns only instances with all of these labels, such as env:prod.').refine(

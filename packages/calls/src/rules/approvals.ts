@@ -86,7 +86,7 @@ export class Approvals {
         .map((own) => ({ kind: 'tool', name: own.name, fingerprint: meaningOfTool(own), entity, own }))
     }
     const entities = only ? this.#registry.catalog.entities(only.id) : this.#offers.all().flatMap((one) => one.entities)
-    const asked = entities.filter((one) => isRouted(one) && asksForLogin(one) && one.record.profile.callable?.envelope)
+    const asked = entities.filter((one) => isRouted(one) && asksForLogin(one))
     return (await Promise.all(asked.map(ask))).flat()
   }
 

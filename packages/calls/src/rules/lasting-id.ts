@@ -12,7 +12,7 @@ import {
 
 const known = new WeakMap<EntityRecord, EntityId | undefined>()
 
-/** Returns undefined unless the entity of the watcher has a valid `lastingProofJson`. Those before 0.5.0 have none. */
+/** Returns undefined unless the entity of the watcher has a valid `lastingProofJson`. */
 export const lastingIdOf = ({ vitals }: Registry, watcher: EntityId): EntityId | undefined => {
   const record = vitals.entity(watcher)?.record
   if (record === undefined) return undefined

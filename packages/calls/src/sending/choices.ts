@@ -1,6 +1,6 @@
 /** Says which instances could take a request, and which of those allow its caller. */
 import { type CatalogService, type EntityView, type Registry, titleOf } from '@rollcall/core'
-import { calledTool, fail, ok, Permit, type Result, type Tool } from '@rollcall/protocol'
+import { calledTool, fail, Permit, type Result, type Tool } from '@rollcall/protocol'
 import { asksForLogin } from '../logins/links.ts'
 import { inOrderFor, instancesOf } from '../route-call.ts'
 import { NOT_WHOLE, permitAt } from '../rules/verdict.ts'
@@ -28,13 +28,7 @@ export const choicesFor = (
     return inOrderFor(registry, call.caller, { service, name }, able)
   }
   const all = (): readonly Choice[] => instancesOf(registry, service).map((entity) => ({ entity }))
-  if (call.session.kind === 'client') {
-    const allowed = allowedOf(all())
-    if (!allowed.ok || allowed.value.length === 0) return allowed
-    if (allowed.value.some(hasAddress)) return ok(allowed.value.filter(hasAddress))
-    const advice = 'until its team upgrades it, use call_tool at /mcp'
-    return fail('feature_unavailable', `the watcher of ${titleOf(service)} is older than release 0.4; ${advice}`)
-  }
+  if (call.session.kind === 'client') return allowedOf(all())
   if (name === undefined) {
     const offering = all().filter(({ entity }) => entity.record.profile.callable?.resources)
     if (offering.length === 0) return fail('forbidden', `the owner of ${titleOf(service)} offers only its tools`)
@@ -44,11 +38,9 @@ export const choicesFor = (
   }
   const providers = providersOf(registry, { service, name }, call)
   if (providers.ok) return allowedOf(withLoginHolders(registry, service, providers.value))
-  const allowed = providers.code === 'tool_not_found' ? allowedOf(all().filter(hasAddress)) : providers
+  const allowed = providers.code === 'tool_not_found' ? allowedOf(all()) : providers
   return allowed.ok && allowed.value.length > 0 ? allowed : providers
 }
-
-const hasAddress = ({ entity }: Choice): boolean => entity.record.profile.callable?.address === true
 
 /** A watcher at which no member of the team has logged in registers no tools, and may hold the caller's login all the same. */
 const withLoginHolders = (

@@ -8,6 +8,7 @@ import {
   carriedAnswerHeaders,
   type Frame,
   failureInLine,
+  type JsonObject,
   objectAt,
   ok,
   parseCallJson,
@@ -16,13 +17,11 @@ import {
   RESULT_TOO_LARGE,
   type Result,
   textsIn,
-  type WrittenObject,
 } from '@rollcall/protocol'
 
 export type NodeFrame = Frame<Buffer>
 /** Returns a promise while the caller does not read. */
 export type OnFrame = (frame: NodeFrame) => Promise<void> | undefined
-export type FrameFormat = (line: WrittenObject, body: Buffer | undefined) => NodeFrame
 
 /** The watcher limits the characters of a message, each of which can take three bytes. */
 const PART_BYTES_MAX = 3 * CALL_LIMITS.resultBytesMax + 64 * 1024
@@ -31,7 +30,7 @@ const HELD_BYTES_MAX = 256 * 1024 * 1024
 const HOLDER_CHARS_MAX = 64
 const LINE_FEED = 10
 
-export const frameIn: FrameFormat = ({ value }, body) => {
+const frameIn = (value: JsonObject, body: Buffer | undefined): NodeFrame => {
   const { statusCode, headers, session } = objectAt(value, 'head')
   const { meta, links, isUsual, notes, holder } = objectAt(value, 'facts')
   const head = typeof statusCode === 'number' && {
@@ -60,15 +59,15 @@ export class FrameReader {
   #heldBytes = 0
 
   /** Reads an answer to its end. Never rejects. */
-  async read(chunks: AsyncIterable<Buffer>, frameOf: FrameFormat, onFrame: OnFrame): Promise<Result<CallOutcome>> {
+  async read(chunks: AsyncIterable<Buffer>, onFrame: OnFrame): Promise<Result<CallOutcome>> {
     const splitter = new FrameSplitter()
     let [end, held]: [Result<CallOutcome> | undefined, number] = [undefined, 0]
     try {
       for await (const chunk of chunks) {
         for (const [line, body] of splitter.push(chunk)) {
-          end ??= failureInLine(line.value)
+          end ??= failureInLine(line)
           if (end !== undefined) break
-          const frame = frameOf(line, body)
+          const frame = frameIn(line, body)
           end = frame.outcome && ok(frame.outcome)
           await onFrame(frame)
         }
@@ -91,19 +90,19 @@ class FrameSplitter {
   heldBytes = 0
   #held: Buffer[] = []
   /** Present while its body is arriving. */
-  #line: WrittenObject | undefined;
+  #line: JsonObject | undefined;
 
   /** Yields the frames that this chunk completes. */
-  *push(chunk: Buffer): Generator<Parameters<FrameFormat>> {
+  *push(chunk: Buffer): Generator<Parameters<typeof frameIn>> {
     for (let rest = chunk; rest.length > 0;) {
       const before = this.#line
-      const wanted = before ? Number(before.value.length) - this.heldBytes : rest.indexOf(LINE_FEED) + 1 || Infinity
+      const wanted = before ? Number(before.length) - this.heldBytes : rest.indexOf(LINE_FEED) + 1 || Infinity
       this.#held.push(rest.subarray(0, wanted))
       this.heldBytes += rest.length
       if (wanted > rest.length) return
       const part = Buffer.concat(this.#held.splice(0))
       const line = before ?? lineOf(part.toString().trimEnd())
-      const hasBody = Number.isInteger(line.value.length) && Number(line.value.length) > 0
+      const hasBody = Number.isInteger(line.length) && Number(line.length) > 0
       rest = rest.subarray(wanted)
       this.heldBytes = 0
       this.#line = hasBody && !before ? line : undefined
@@ -112,4 +111,4 @@ class FrameSplitter {
   }
 }
 
-const lineOf = (text: string): WrittenObject => ({ text, value: (text !== '' && parseCallJson(text)) || {} })
+const lineOf = (text: string): JsonObject => (text !== '' && parseCallJson(text)) || {}

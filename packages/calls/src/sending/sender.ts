@@ -24,8 +24,7 @@ import { cachedFingerprint } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
 import { type Dispatcher, whyNotRun } from './dispatch.ts'
-import { FrameReader, frameIn } from './frames.ts'
-import { forOlderWatcher } from './older-watchers.ts'
+import { FrameReader } from './frames.ts'
 import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
@@ -85,14 +84,18 @@ export class CallSender {
   }
 
   async #exchange(entity: EntityView, envelope: CallEnvelope, call: McpCall): Promise<Result<CallOutcome>> {
-    const { path, text, frameOf } = entity.record.profile.callable?.envelope
-      ? { path: ENVELOPE_PATH, text: formatEnvelope(envelope), frameOf: frameIn }
-      : forOlderWatcher(envelope)
-    const request = { path, caller: envelope.caller, text, signal: call.signal, isEndless: isListening(call) }
+    const text = formatEnvelope(envelope)
+    const request = {
+      path: ENVELOPE_PATH,
+      caller: envelope.caller,
+      text,
+      signal: call.signal,
+      isEndless: isListening(call),
+    }
     const answer = await this.#dispatcher.ask(entity, request)
     if (!answer.ok) return answer
     let hasBegun = false
-    const result = await this.#frames.read(answer.value, frameOf, (frame) => {
+    const result = await this.#frames.read(answer.value, (frame) => {
       const { head } = frame
       hasBegun ||= head !== undefined
       if (!head?.session) return call.onFrame(frame)
@@ -115,7 +118,7 @@ export class CallSender {
     const definition = tool === undefined ? '' : cachedFingerprint(tool)
     // A window gets no list, so only the called definition matters. With a login, that may be one which only this caller sees.
     const approved = asksForLogin(entity) ? (permit.json.approved ?? []) : [definition]
-    // The definition may come from another instance, and a watcher of release 0.4 trusts the one that it is sent.
+    // The definition may come from another instance.
     if (tool !== undefined && permit.verdict(tool.name, () => definition) === 'not_approved') return NOT_APPROVED
     return {
       permit: permit.needsApproval ? { approved } : undefined,

@@ -1,4 +1,4 @@
-/** Finds the options of `rollcall run` that have no effect beside the others. Earlier releases accepted them. */
+/** Finds the options of `rollcall run` that have no effect beside the others. */
 import type { Environment } from '../local/home.ts'
 import type { EndpointPlan } from './endpoint-plan.ts'
 import type { RunOptions } from './run.ts'

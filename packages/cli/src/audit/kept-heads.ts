@@ -1,5 +1,5 @@
 /** Fetches the old heads of one audit chain that another node has kept (A1b). */
-import { type RollcallClient, RollcallError } from '@rollcall/client'
+import type { RollcallClient } from '@rollcall/client'
 import type { WitnessedHead } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import {
@@ -24,7 +24,7 @@ export const provenHead = async (nodeId: string, json: Json | undefined): Promis
   return answers.includes(true) ? head : undefined
 }
 
-/** @throws RollcallError if the witness does not answer. One of release 0.4 keeps none. */
+/** @throws RollcallError if the witness does not answer. */
 export const keptHeadsAt = async (
   witness: RollcallClient,
   name: string,
@@ -33,9 +33,7 @@ export const keptHeadsAt = async (
   const kept: WitnessedHead[] = []
   let since: Json | undefined = ''
   for (let pages = 0; pages < PAGES_MAX && typeof since === 'string'; pages++) {
-    const page: JsonObject = await witness
-      .read(`/v1/audit/heads?${new URLSearchParams({ node: nodeId, since })}`)
-      .catch((error: unknown) => (error instanceof RollcallError && error.http === 404 ? {} : Promise.reject(error)))
+    const page: JsonObject = await witness.read(`/v1/audit/heads?${new URLSearchParams({ node: nodeId, since })}`)
     for (const json of Array.isArray(page.heads) ? page.heads.filter(isJsonObject) : []) {
       const [head, seenAtMs] = [await provenHead(nodeId, json), Date.parse(String(json.seen_at))]
       if (head !== undefined && !Number.isNaN(seenAtMs)) kept.push({ node: name, head, seenAtMs })

@@ -1,4 +1,3 @@
-import { ERRORS } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
 import { summaryLines } from '../audit/call-summary.ts'
 import { callInDetail, sentenceOf, sentenceOfCall } from '../audit/sentence.ts'
@@ -6,7 +5,7 @@ import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
+import { EXIT } from '../program/failure.ts'
 import { count } from '../program/options.ts'
 import {
   type CallPage,
@@ -60,7 +59,6 @@ export const auditLog = (command: Command) => {
     }
     if (options.summary) {
       const summary = await context.progress('asking all nodes', readCallSummary(context, query))
-      checkReleases(context, summary)
       const lines = summaryLines(summary)
       context.result({ json: summary, quiet: lines, human: lines })
       return reportMissing(context, summary, gapOfCalls)
@@ -69,7 +67,6 @@ export const auditLog = (command: Command) => {
       'asking all nodes',
       (options.calls ? readCalls : readChanges)(context, query),
     )
-    if ('calls' in page && (caller ?? requestId) !== undefined) checkReleases(context, page)
     const lines = 'calls' in page ? linesOf(page.calls, sentenceOfCall) : linesOf(page.changes, sentenceOf)
     // A mistyped name is no error, because the log also has services that are gone.
     const under = options.service === undefined ? '' : ` under the name ${options.service}`
@@ -87,18 +84,6 @@ export const auditLog = (command: Command) => {
     })
     return reportMissing(context, page, options.calls ? gapOfCalls : gapOfChanges)
   }
-}
-
-/** An older node ignores the filters that it does not know, and would answer with other calls. */
-const checkReleases = (context: Context, { outdated }: Pick<CallPage, 'outdated'>): void => {
-  if (outdated === undefined)
-    throw new CommandError({
-      code: 'feature_unavailable',
-      exit: ERRORS.feature_unavailable.exit,
-      message: '--caller, --request-id and --summary need a node of release 0.5 or later; pass one with --registry',
-    })
-  for (const { name } of outdated)
-    context.warn(`${name} is older than release 0.5, so it logs no instances, and finds no call by name or request id`)
 }
 
 /** Returns the exit code. */

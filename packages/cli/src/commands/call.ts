@@ -9,7 +9,6 @@ import type { ToolCall } from '../call/call-tool.ts'
 import { argumentsIn, readData } from '../call/data.ts'
 import { findTarget, isPath, urlOf } from '../call/target.ts'
 import { divideToolId } from '../call/tool-id.ts'
-import { isReleasedCall } from '../dev/released-calls.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
@@ -75,8 +74,7 @@ export const call = (command: Command) => {
         `${first} is a tool, and only a callable agent takes a message; pass the arguments of a tool with --data`,
       )
     if (task !== undefined && !isForAgent) throw new UsageError('--task needs a callable agent, and no path')
-    const isDirect = options.direct || isReleasedCall(context, service, text, toolCall?.name)
-    if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0 && !isDirect) {
+    if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0 && !options.direct) {
       if (options.header !== undefined || options.skipCheck)
         context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
       return void (await cancelable(options.timeout, async (signal) => {
@@ -90,7 +88,7 @@ export const call = (command: Command) => {
     if (toolCall !== undefined && service?.instances.some(speaksA2a))
       context.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
     const target = await findTarget(context, named, text)
-    if (!isDirect) await refuseIfRuled(context, named)
+    if (!options.direct) await refuseIfRuled(context, named)
     if (toolCall !== undefined && !target.isRelayed)
       context.note(`calling ${target.name} directly at its own address, so no node checks or logs this call`)
     await cancelable(options.timeout, async (signal) => {
@@ -110,7 +108,6 @@ export const call = (command: Command) => {
 /** An agent that has registered itself first holds the bare name, and its watcher offers it as another service. */
 const callableTwinOf = async (context: Context, { id, service }: Named): Promise<ServiceDetail | undefined> => {
   if (id === undefined || service?.instances.some(({ callable, transport }) => callable || transport)) return undefined
-  // Nodes before 0.5 lack this route.
   const twin = await context
     .client()
     .read(`/v1/calls/stand-in?id=${id}`)
@@ -118,7 +115,7 @@ const callableTwinOf = async (context: Context, { id, service }: Named): Promise
   return typeof twin?.service_id === 'string' ? findService(context, twin.service_id) : undefined
 }
 
-/** For `A:B` with a second argument, scripts expect this code whenever no service has the whole name. */
+/** For `A:B` with a second argument, this is the code whenever no service has the whole name. */
 const notFound = (message: string): CommandError =>
   new CommandError({ code: 'entity_not_found', exit: EXIT.notFound, message })
 

@@ -22,7 +22,7 @@ export const clusterRemove = (command: Command) => {
       quiet: [id],
       human: [unmatched ? `${unmatched}; an invitation for it no longer counts` : `removed ${id} from the cluster`],
       notes: [
-        'its logs of calls and registrations leave with it; the other full nodes know who changed rules, tokens and teams there, unless that was before an upgrade to 0.5',
+        'its logs of calls and registrations leave with it; the other full nodes know who changed rules, tokens and teams there',
         `to admit it again: rollcall cluster invite ${id}${options.data ? ` --data ${options.data}` : ''}`,
       ],
     })

@@ -1,6 +1,6 @@
 /** `rollcall connect`: prints the entry with which an editor reaches the tools of a cluster, or writes one into its file. */
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
-import { CLUSTER_TOKEN_PREFIX, isJsonObject, nearestName, objectAt, quoteText } from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, nearestName, objectAt, quoteText } from '@rollcall/protocol'
 import {
   type Access,
   EDITOR_NAMES,
@@ -200,12 +200,6 @@ const findOffered = async (context: Context, text: string, { by }: Access): Prom
       code: 'forbidden',
       exit: EXIT.rejected,
       message: `${fullNameOf(service)} has no address at a node, because no team has made it callable. Its owner can do that with --callable, or \`callable: true\` in a file; \`rollcall info ${quoteText(text)}\` shows the address of the server`,
-    })
-  if (!instances.some(({ callable }) => isJsonObject(callable) && callable.address === true))
-    throw new CommandError({
-      code: 'feature_unavailable',
-      exit: EXIT.rejected,
-      message: `${fullNameOf(service)} has no address of its own, because its watcher or this node is older than release 0.4. Run this command without a service to get the entry for /mcp, which reaches all services`,
     })
   if (calls?.callable === false) context.warn(`${fullNameOf(service)} is not callable now: ${calls.cause}`)
   return { team, name, given: instances[0]?.labels?.['rollcall.name'] }

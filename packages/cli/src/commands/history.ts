@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import { clockTime, type Transition, timelineLine, timelineOf } from '../output/timeline.ts'
 import { percentText, type UptimeReport, uptimeLines } from '../output/uptime.ts'
 import type { Context, Views } from '../program/context.ts'
-import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { UsageError } from '../program/failure.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed } from '../remote/find-service.ts'
 
@@ -36,7 +36,7 @@ export const history = (command: Command) => {
       context.result(await outages(context, id, path))
       return
     }
-    const json = await context.progress('fetching the history', context.client().read(path)).catch(explainOldNode)
+    const json = await context.progress('fetching the history', context.client().read(path))
     const report = reportIn(json)
     const isService = id === undefined
     context.result({
@@ -62,13 +62,7 @@ const unlessNotFound = (error: unknown): undefined => {
   throw error
 }
 
-const explainOldNode = (error: unknown): never => {
-  if (!(error instanceof RollcallError) || error.code !== 'not_found') throw error
-  const message = 'this node keeps only 24 hours of history; upgrade it, or leave out --since'
-  throw new CommandError({ code: error.code, exit: EXIT.notFound, message, cause: error })
-}
-
-/** Shows the transitions of the last day, which nodes of every version know. */
+/** Shows the transitions of the last day. */
 const outages = async (context: Context, id: EntityId, uptimePath: string): Promise<Views> => {
   const client = context.client()
   const reads = Promise.all([

@@ -6,7 +6,6 @@ import { withExposeOptions } from '../agent/expose.ts'
 import { withProfileOptions } from '../agent/profile-options.ts'
 import type { RunOptions } from '../agent/run.ts'
 import { withTokenOption } from '../credentials/admin-token.ts'
-import { withDemoToken } from '../dev/released-calls.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
 import type { Context } from '../program/context.ts'
 import { groupOptions } from '../program/option-groups.ts'
@@ -72,7 +71,7 @@ export const run = (command: Command) => {
     if (!isFleet(options)) {
       const { runOne } = await import('../agent/run.ts')
       limitYoungGeneration(YOUNG_MEBIBYTES)
-      return runOne(withDemoToken(context), words, { ...command.parent?.opts(), ...options })
+      return runOne(context, words, { ...command.parent?.opts(), ...options })
     }
     // This comes first, because loading the watcher would already grow the heap.
     keepHeapSmall()

@@ -1,4 +1,4 @@
-import { RollcallClient, RollcallError, type SearchHit, type SearchPage, type SearchQuery } from '@rollcall/client'
+import { type RollcallClient, RollcallError, type SearchHit, type SearchPage, type SearchQuery } from '@rollcall/client'
 import { cutText, type EntityType, type Status } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { callsInWords, countsInWords, healthIn, painted, stateOfService } from '../output/health.ts'
@@ -24,7 +24,6 @@ interface Options extends WatchOptions {
   readonly tool?: string
   readonly tools?: boolean
   readonly links?: boolean
-  readonly federated?: boolean
   readonly instances?: boolean
   readonly group?: boolean
   readonly type?: EntityType
@@ -61,7 +60,6 @@ export const search = (command: Command) => {
     .option('--tool <name>', 'filter by the name of a tool or skill')
     .addOption(typeOption())
     .addOption(new Option('--links', 'also search the linked registries').conflicts('allNodes'))
-    .addOption(new Option('--federated', 'the same as --links').conflicts('allNodes'))
     .option('--instances', 'show single instances instead of services')
     .addOption(
       new Option('--group', 'show each service only once, even with --json and --quiet').conflicts('instances'),
@@ -105,47 +103,26 @@ export const search = (command: Command) => {
       ...(service === undefined ? {} : { service }),
       ...(name === undefined ? {} : { name }),
       ...(tool === undefined ? {} : { tool }),
-      ...((options.links ?? options.federated) ? { federated: true } : {}),
+      ...(options.links ? { federated: true } : {}),
       ...(isGrouped ? { group: 'service' } : {}),
       ...(type === undefined ? {} : { type }),
     }
-    const client = clientOf(context)
+    const client = context.client()
     const isList = isGrouped && !context.json && !context.quiet && isUnfiltered(query)
     return printAnswer(context, options, async (signal) => {
       if (options.allNodes === true) return everywhere(context, query)
       const implied = isGrouped && !context.json && !context.quiet
-      const listed = isList ? await list(context, client, limit, signal) : undefined
-      return listed ?? here(context, client, { ...query, limit, implied }, signal)
+      return isList ? list(context, client, limit, signal) : here(context, client, { ...query, limit, implied }, signal)
     })
   }
 }
 
-/** Older nodes warn of the parameters that only arrange the table. */
-const clientOf = (context: Context): RollcallClient =>
-  new RollcallClient({
-    ...context.clientOptions(context.registries.urls),
-    onWarning: (text) => {
-      if (!/^unknown parameter "(?:implied|group|sort|idle)"/.test(text)) context.warn(text)
-    },
-  })
-
 const isUnfiltered = ({ limit: _, group: __, ...filters }: SearchQuery): boolean =>
   Object.values(filters).every((value) => String(value) === '')
 
-/** Returns undefined if the node is of a release without that list. */
-const list = async (
-  context: Context,
-  client: RollcallClient,
-  limit: number,
-  signal: AbortSignal,
-): Promise<Answer | undefined> => {
+const list = async (context: Context, client: RollcallClient, limit: number, signal: AbortSignal): Promise<Answer> => {
   const query = { implied: true, sort: 'worst', idle: false, limit: Math.min(limit, LISTED_MAX) } as const
-  const page = await context.progress('listing', client.services(query, { signal })).catch((error: unknown) => {
-    // Nodes of 0.2.0 have the path, and refuse the parameters.
-    if (error instanceof RollcallError && (error.http === 404 || error.code === 'validation_failed')) return undefined
-    throw error
-  })
-  if (page?.states === undefined) return undefined
+  const page = await context.progress('listing', client.services(query, { signal }))
   // The node sorts by health, so a long list would end before the healthy services that are not callable.
   const isCut = page.not_callable !== undefined && page.total > page.services.length
   const blocked = isCut ? (await client.services({ ...query, callable: false }, { signal })).services : []

@@ -1,6 +1,6 @@
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { clusterTokenId, isClusterTokenId, type Revocation, revokeAnyhow } from '../credentials/cluster-tokens.ts'
 import { decideAll } from '../credentials/decide.ts'
@@ -35,12 +35,10 @@ export const tokenRevoke = (command: Command) => {
         '<id>',
         'id of the token, as shown by `token list`, a token of the cluster itself, or ISSUER#SUB to end the logins of a person',
       ),
+  ).option(
+    '--remove-instances',
+    'also remove those instances, which can end their programs; needs the cluster key, and works on a revoked token too',
   )
-    .option(
-      '--remove-instances',
-      'also remove those instances, which can end their programs; needs the cluster key, and works on a revoked token too',
-    )
-    .addOption(new Option('--remove-entries', 'the same as --remove-instances').implies({ removeInstances: true }))
   withStrictOption(command)
   return async (context: Context, text: string, options: Options): Promise<number | undefined> => {
     const id = text.trim()

@@ -1,4 +1,3 @@
-import { RollcallError } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
 import { revealed } from '@rollcall/protocol'
 import type { Command } from 'commander'
@@ -14,7 +13,7 @@ import {
   variantLines,
 } from '../output/tools.ts'
 import type { Context, Views } from '../program/context.ts'
-import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { UsageError } from '../program/failure.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
 import { useSentence } from '../remote/service-use.ts'
@@ -63,15 +62,8 @@ const subjectOf = (named: Named): string => {
   return isOwnService ? named.id : (named.service?.service_id ?? named.id)
 }
 
-const read = async <T>(context: Context, path: string): Promise<JsonObject & T> => {
-  try {
-    return (await context.progress('fetching the tools', context.client().read(path))) as JsonObject & T
-  } catch (error) {
-    if (!(error instanceof RollcallError) || error.code !== 'not_found' || error.message.includes('hash')) throw error
-    const message = 'this node is too old to show tools; upgrade it'
-    throw new CommandError({ code: error.code, exit: EXIT.notFound, message, cause: error })
-  }
-}
+const read = async <T>(context: Context, path: string): Promise<JsonObject & T> =>
+  (await context.progress('fetching the tools', context.client().read(path))) as JsonObject & T
 
 const listViews = (context: Context, answer: ToolsAnswer & JsonObject, use: string | undefined): Views => {
   const [latest, earlier] = answer.versions

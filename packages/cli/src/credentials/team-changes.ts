@@ -46,7 +46,7 @@ export const prepareTeam = async (
     })
   const isNew = !teams.some((team) => team.developer_id === id)
   const create = async (): Promise<void> => {
-    // Comes first: it is refused while old nodes run, and nothing has changed then.
+    // Comes first, so that nothing has changed if it is refused.
     if (isNew)
       await submitDecision(context, options, {
         kind: 'manage',

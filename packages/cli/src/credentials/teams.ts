@@ -1,5 +1,3 @@
-/** The managed teams of a cluster, for the commands that have the cluster key. */
-import { RollcallError } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
 import {
   type DeveloperId,
@@ -49,11 +47,8 @@ export const teamKey = async (
   return { seed, signer, id: developerIdOf(signer.publicKey) }
 }
 
-/** @throws CommandError if the node is too old to have teams. */
 export const listTeams = async (context: Context, client = context.client()): Promise<readonly ListedTeam[]> => {
-  const { teams } = await client.read('/v1/teams').catch(async (error: unknown) => {
-    throw error instanceof RollcallError && error.http === 404 ? await oldNodes(context, error) : error
-  })
+  const { teams } = await client.read('/v1/teams')
   return (Array.isArray(teams) ? teams : []).filter((team): team is ListedTeam => isJsonObject(team))
 }
 
@@ -64,17 +59,4 @@ export const findTeam = async (context: Context, name: string): Promise<ListedTe
   const others = teams.length === 0 ? '' : `; the cluster has ${teams.map((one) => one.name).join(', ')}`
   const message = `no team has the name ${quoteText(name)}${others}. \`rollcall team create ${name}\` creates it`
   throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })
-}
-
-/** A node that has teams names the old ones itself. This one is old, so the command asks it for the versions. */
-const oldNodes = async (context: Context, { registry }: RollcallError): Promise<CommandError> => {
-  const nodes = await context
-    .client()
-    .cluster()
-    .then(
-      (cluster) => cluster.nodes.filter(({ version }) => /^0\.[12]\./.test(String(version))).map(({ name }) => name),
-      () => [],
-    )
-  const message = `not all nodes support managed teams; upgrade ${nodes.length > 0 ? nodes.join(', ') : `${registry} and the others`}`
-  return new CommandError({ code: 'feature_unavailable', exit: EXIT.rejected, message })
 }

@@ -23,7 +23,7 @@ import { removeFormerNodes } from './former-nodes.ts'
 import type { ImportWatcher } from './import-watcher.ts'
 import { LISTED_MS, listingOf } from './listing.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
-import { REFUSED_TOOL } from './released-calls.ts'
+import { REFUSED_TOOL } from './shop.ts'
 import { DevTeam } from './team.ts'
 import { fetchReport, haveConverged, Screen, tableLines, withoutEarlier } from './view.ts'
 

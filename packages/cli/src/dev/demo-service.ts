@@ -5,7 +5,6 @@ import { DeveloperClient, RollcallError } from '@rollcall/client'
 import { generateSeed, keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { SECRET_FILE } from './files.ts'
-import { pointToDemo } from './released-calls.ts'
 
 export const DEMO_HANDLE = 'demo'
 export const DEMO_SERVICE = 'checkout'
@@ -27,7 +26,6 @@ export const createDemoService = async (
   const created = await owner.createService(DEMO_SERVICE).catch(ignore('already_registered'))
   const { secret } = created ?? (await owner.rotateService(DEMO_SERVICE, { overlapMs: 0 }))
   writeFileSync(join(dataDir, SECRET_FILE), `${secret}\n`, { mode: OWNER_ONLY })
-  pointToDemo(secret, dataDir)
   return secret
 }
 

@@ -8,7 +8,6 @@ import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import { entityIdOf } from '@rollcall/protocol'
 import { DEMO_SERVICE, ignore } from './demo-service.ts'
 import { type Holder, tokenFileOf } from './files.ts'
-import { SHOP_LABEL } from './released-calls.ts'
 import type { ShopName } from './shop.ts'
 import { MCP_PATH, serveShop } from './shop-server.ts'
 
@@ -16,8 +15,8 @@ import { MCP_PATH, serveShop } from './shop-server.ts'
 export const SHOP_AGENTS = ['inventory', 'shipping', 'helpdesk'] as const
 /** The A2A agent of the shop. */
 export const SHOP_A2A = 'returns'
-/** Folders with the keys of agents. A data folder of 0.4.0 also has one for each service of the shop. */
-export const AGENT_FOLDER = new RegExp(`^agent-(?:\\d+|${SHOP_AGENTS.join('|')})$`)
+/** Folders with the keys of agents. */
+export const AGENT_FOLDER = /^agent-\d+$/
 
 const HOST = '127.0.0.1'
 const AGENT_PORTS_FROM = 7_000
@@ -95,7 +94,7 @@ export class Demo {
   async #serve(name: ShopName, wanted: number): Promise<readonly string[]> {
     const port = await this.#listen((at) => serveShop(name, HOST, at), wanted)
     const url = `http://${HOST}:${port}${MCP_PATH}`
-    return ['run', '--url', url, '--check', 'auto', '--callable', '--category', 'demo', '--label', `${SHOP_LABEL}:shop`]
+    return ['run', '--url', url, '--check', 'auto', '--callable', '--category', 'demo']
   }
 
   #tokenFlags(holder: Holder): readonly string[] {

@@ -1,6 +1,8 @@
 /** The services of the demo, a made-up web shop. Tools keep no state, so that all replicas give the same answers. */
 import { fromJsonSchema, McpServer } from '@modelcontextprotocol/server'
-import { REFUSED_TOOL } from './released-calls.ts'
+
+/** The tool of `inventory` that a rule refuses. */
+export const REFUSED_TOOL = 'set_price'
 
 export const PRODUCTS = [
   { sku: 'kettle', title: 'Steel kettle, 1.5 l', price_eur: 39, weight_kg: 1.2, in_stock: 14 },

@@ -73,7 +73,7 @@ export class DevTeam {
         return printed.join('').trim()
       } catch (cause) {
         const message = `rollcall ${words.join(' ')} has failed: ${reasonOf(cause)}`
-        if (tries === TRIES_MAX || !['feature_unavailable', 'overloaded'].includes(Object(cause).code))
+        if (tries === TRIES_MAX || Object(cause).code !== 'overloaded')
           throw new CommandError({ code: 'start_failed', exit: EXIT.failed, message, cause })
         await pause(systemClock, RETRY_MS)
       }

@@ -26,17 +26,14 @@ export const wayOfCalls = (
     if (id === undefined) return undefined
     try {
       asked ??= context.clientOf([registry], undefined, { timeoutMs: TIMEOUT_MS }).diagnoseService(id)
-      const { steps, outdated } = await asked
+      const { steps } = await asked
       const tried = steps.filter(({ step }) => step === name)
       const bad = tried.find(({ ok }) => !ok)
       if (bad) return failed(`at the watcher ${bad.watcher}: ${bad.text}`, REMEDIES[name], EXIT.failed)
-      if (name === 'address' && outdated.length > 0)
-        return notApplicable(`not tried at ${outdated.join(', ')}, because that needs a watcher of release 0.5`)
       return tried[0] && passed(tried[0].text)
     } catch (error) {
       if (!(error instanceof RollcallError)) throw error
-      const cause = error.code === 'not_found' ? 'not tried, because that needs a node of release 0.5' : error.message
-      return name === 'address' ? notApplicable(cause) : undefined
+      return name === 'address' ? notApplicable(error.message) : undefined
     }
   }
   return STEP_NAMES.map((name) => ({ name, requires: [], run: () => run(name) }))

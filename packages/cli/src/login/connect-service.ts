@@ -45,7 +45,7 @@ type Kept = { readonly also?: boolean }
 const spareOf = ({ host: _, spare, ...rest }: ConnectionJson): ConnectionJson => {
   if (spare !== undefined) return { ...rest, ...spare }
   throw new UsageError(
-    `${rest.service} has no further watcher at which you could connect, or the node is older than release 0.5; \`rollcall connections\` shows where you are connected.`,
+    `${rest.service} has no further watcher at which you could connect; \`rollcall connections\` shows where you are connected.`,
   )
 }
 

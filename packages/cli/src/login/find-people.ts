@@ -44,7 +44,6 @@ const searchLogs = async (context: Context, given: string, token: string): Promi
     people: [...new Map(named.map(({ subject, note }) => [subject, { subject, note }])).values()],
     doubts: [
       silent.size > 0 && `could not search the logs of ${[...silent].join(', ')}`,
-      byName.outdated === undefined && 'the node is older than release 0.5, and finds no call by name',
       (bySubject.has_more || !byName.complete) && 'a node could not search all its calls in time',
       audit.has_more && 'only the latest changes of the audit log were searched',
     ].filter((doubt) => doubt !== false),

@@ -14,7 +14,7 @@ import type { Style } from './style.ts'
 
 const INACTIVE_REASONS = [...GOODBYE_REASONS, 'goodbye', 'silence'] as const
 
-/** Returns what the node says. For a node of an earlier release, it applies the same rule to what that tells. */
+/** Returns what the node says. An entity of a linked registry has no state, so the same rule is applied to its status. */
 export const healthIn = ({
   state,
   cause,
@@ -25,7 +25,7 @@ export const healthIn = ({
 }: JsonObject): Health => {
   const is = INSTANCE_STATES.find((known) => known === state)
   if (is !== undefined) return { is, ...(typeof cause === 'string' && { cause }) }
-  // Release 0.1 tells no reason.
+  // A linked registry may tell no reason.
   const inactiveReason = INACTIVE_REASONS.find((known) => known === reason) ?? (at ? 'silence' : undefined)
   return healthOf({ isActive: status === 'active', isSuspect: suspect === true, inactiveReason })
 }

@@ -32,16 +32,13 @@ export const warnOfUnconfirmed = (context: Context, { unconfirmed = [] }: Confir
 /** The change itself stays. @throws CommandError with --strict, unless it is safe. */
 export const requireSafe = (
   { strict }: StrictOptions,
-  { stored, full_nodes: all = 1 }: ConfirmationJson,
+  { stored = 0, full_nodes: all = 1 }: ConfirmationJson,
   unmatched?: string,
 ): void => {
   if (!strict) return
   if (unmatched !== undefined) throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message: unmatched })
-  if (stored !== undefined && 2 * stored > all) return
-  const message =
-    stored === undefined
-      ? 'the change is made, but the node cannot tell how far it has spread; --strict needs version 0.5'
-      : `the change is made, but only ${stored} of ${all} full nodes confirmed it; keep this node until the others are back, or send them the command with --registry`
+  if (2 * stored > all) return
+  const message = `the change is made, but only ${stored} of ${all} full nodes confirmed it; keep this node until the others are back, or send them the command with --registry`
   throw new CommandError({ code: 'unconfirmed', exit: EXIT.unreachable, message })
 }
 

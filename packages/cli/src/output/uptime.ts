@@ -22,7 +22,6 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const duration = (seconds: number): string => (seconds > 0 && seconds < 1 ? '<1 s' : span(Math.round(seconds)))
 
-/** Nodes before 0.4.0 have no `stopped_seconds`. */
 const notCounted = (seconds = 0): string | undefined => (seconds > 0 ? `${duration(seconds)}, not counted` : undefined)
 
 export const percentText = ({ uptime_percent: percent }: UptimeReport): string =>

@@ -31,8 +31,6 @@ const inGroups = async <T, R>(items: readonly T[], work: (item: T) => Promise<R>
 export const prepare = async (context: Context, application: Application): Promise<() => Promise<ConfirmationJson>> => {
   const { file, cluster, plan, options } = application
   const { client, policy } = cluster
-  if (policy.obstacle !== undefined)
-    throw new CommandError({ code: 'feature_unavailable', exit: EXIT.rejected, message: policy.obstacle })
   const teams = await inGroups(plan.newTeams, (name) => prepareTeam(context, name, options, cluster.teams))
   const { registration } = file.settings
   const unlisted = teams.filter(

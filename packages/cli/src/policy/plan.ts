@@ -56,7 +56,6 @@ export const planFor = async (file: PolicyFile, cluster: PresentCluster, prune: 
       ...rules.differences,
     ],
     warnings: [
-      ...(policy.obstacle === undefined ? [] : [policy.obstacle]),
       ...cluster.unknown,
       ...nameless.map(
         ({ name }) => `the team ${name} does not hold its name; \`rollcall team create ${name}\` claims it again`,

@@ -1,13 +1,13 @@
 /** Reads what a cluster has now, with its key or as an admin. */
 import type { AdminRuleListJson, ClusterPolicyJson } from '@rollcall/answers'
-import { RollcallClient, RollcallError } from '@rollcall/client'
+import { RollcallClient } from '@rollcall/client'
 import { type PolicySettings, parsePolicySettings } from '@rollcall/protocol'
 import { adminToken } from '../credentials/admin-token.ts'
 import { clusterKey, isAtThisMachine } from '../credentials/cluster-key.ts'
 import { type ListedTeam, listTeams } from '../credentials/teams.ts'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { UsageError } from '../program/failure.ts'
 
 export interface NamedSettings {
   readonly name: string
@@ -37,14 +37,7 @@ export const readCluster = async (
   prefersKey: boolean,
 ): Promise<PresentCluster> => {
   const client = await operatorClient(context, options, prefersKey)
-  const policy = (await client.read('/v1/cluster/policy').catch((error: unknown) => {
-    if (!(error instanceof RollcallError) || error.http !== 404) throw error
-    throw new CommandError({
-      code: 'feature_unavailable',
-      exit: EXIT.rejected,
-      message: `${error.registry} knows no policies; upgrade all nodes to version 0.5`,
-    })
-  })) as unknown as ClusterPolicyJson
+  const policy = (await client.read('/v1/cluster/policy')) as unknown as ClusterPolicyJson
   const nodes = policy.nodes.flatMap(({ name, settings }) =>
     settings === undefined ? [] : { name, settings: parsePolicySettings(settings) },
   )

@@ -42,8 +42,6 @@ export interface LoggedCall extends JsonObject, Pick<LoggedChange, 'at' | 'node'
 export interface CallPage extends Omit<ChangePage, 'changes'> {
   /** Newest first. */
   readonly calls: readonly LoggedCall[]
-  /** Nodes before release 0.5. Absent if the node that answers is one. */
-  readonly outdated?: readonly LoggedNode[]
 }
 
 /** The node waits up to 12 s for the others. */
@@ -61,7 +59,6 @@ export const readCalls = async (context: Context, query: Query, token?: string):
   const answer = await ask(context, 'calls', query, token)
   return {
     calls: objectsIn<LoggedCall>(answer.calls),
-    ...(answer.outdated !== undefined && { outdated: objectsIn<LoggedNode>(answer.outdated) }),
     ...gapsIn(answer),
   }
 }

@@ -134,7 +134,7 @@ const matches = async (client: RollcallClient, text: string, isExact: boolean): 
   return [...new Map([...named, ...prefixed].map((entity) => [entity.entity_id, entity])).values()]
 }
 
-/** Returns none if the name means several services or none, or if the node is too old to have a catalog. */
+/** Returns none if the name means several services or none. */
 const ofService = async (client: RollcallClient, name: string): Promise<readonly JsonObject[]> => {
   try {
     const { instances } = await client.service(name, { limit: NAMES_MAX })
@@ -160,9 +160,7 @@ const byPrefix = async (client: RollcallClient, text: string): Promise<readonly 
   const pages = await Promise.all(
     prefixes.map((start) => client.read(`/v1/entities?id_prefix=${start}&limit=${CANDIDATES_MAX}`)),
   )
-  const listed = pages.flatMap(({ entities }) => (Array.isArray(entities) ? entities.filter(isJsonObject) : []))
-  // Older nodes ignore the parameter and list other entities.
-  return listed.filter(({ entity_id }) => prefixes.some((start) => String(entity_id).startsWith(start)))
+  return pages.flatMap(({ entities }) => (Array.isArray(entities) ? entities.filter(isJsonObject) : []))
 }
 
 export const ambiguous = (message: string, entities: readonly JsonObject[]): AmbiguousError =>

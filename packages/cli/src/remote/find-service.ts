@@ -55,7 +55,7 @@ export const findNamed = async (context: Context, text: string | undefined): Pro
   return id === undefined ? { service } : { id, service }
 }
 
-/** Nodes of release 0.2 mute only by the id of a service. Later ones also find watchers, nodes and entities by the text. */
+/** A service comes first. For any other text, the node looks among watchers, nodes and entities. */
 export const mutedId = async (client: RollcallClient, text: string): Promise<string> => {
   try {
     return (await client.service(text, { limit: 1 })).service_id

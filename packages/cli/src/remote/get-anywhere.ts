@@ -2,16 +2,10 @@ import { type Entity, type RollcallClient, RollcallError } from '@rollcall/clien
 import type { EntityId } from '@rollcall/protocol'
 import { CommandError, EXIT } from '../program/failure.ts'
 
-/**
- * Fetches an entity from the registry or its links. Asks for links only in a second request, because nodes of earlier releases
- * warn of the parameter. @throws CommandError `unreachable` if a link that may have it gave no answer.
- */
+/** Fetches an entity from the registry or its links. @throws CommandError `unreachable` if a link that may have it gave no answer. */
 export const getAnywhere = async (client: RollcallClient, id: EntityId, signal?: AbortSignal): Promise<Entity> => {
   try {
-    return await client.get(id, signal && { signal }).catch((error: unknown) => {
-      if (!(error instanceof RollcallError) || error.http !== 404) throw error
-      return client.get(id, { ...(signal && { signal }), federated: true })
-    })
+    return await client.get(id, { ...(signal && { signal }), federated: true })
   } catch (error) {
     if (!(error instanceof RollcallError) || error.details?.unanswered === undefined) throw error
     throw new CommandError({

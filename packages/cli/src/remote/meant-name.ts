@@ -22,13 +22,7 @@ const partsAmong = (
   part: 'name' | 'developer_handle',
 ): Promise<readonly string[]> =>
   namesFrom(async (signal) => {
-    const query = { ...filter, limit: SERVICES_MAX }
-    const { services } = await client.services({ ...query, implied: true }, { signal }).catch((error: unknown) => {
-      // Nodes of 0.2.0 refuse the parameter.
-      if (error instanceof RollcallError && error.code === 'validation_failed')
-        return client.services(query, { signal })
-      throw error
-    })
+    const { services } = await client.services({ ...filter, limit: SERVICES_MAX, implied: true }, { signal })
     return services.flatMap((service) => service[part] ?? [])
   })
 

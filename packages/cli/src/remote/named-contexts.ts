@@ -26,7 +26,7 @@ export const readContexts = (environment: Environment): NamedContexts => {
     throw new UsageError(`contexts in ${path} is not a JSON object.`)
   for (const [name, urls] of Object.entries(contexts ?? {})) {
     if (!isTexts(urls)) throw new UsageError(`context ${name} in ${path} is not a list of URLs: ["https://…"].`)
-    // Earlier releases saved passwords.
+    // A file that somebody has edited may have a password in a URL.
     registries.set(name, urls.map(withoutCredentials))
   }
   return { current: current && savedName({ current, registries }, current), registries }

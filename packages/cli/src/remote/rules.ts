@@ -8,7 +8,7 @@ import { ruleFacts, unofferedWarning } from '../output/rules.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
-/** A node of an earlier release, a service that can have no rules, or a caller who may read only what its key owns. */
+/** A service that can have no rules, or a caller who may read only what its key owns. */
 const NO_RULES = [401, 403, 404, 422]
 
 export const rulesOf = async (client: RollcallClient, service: string): Promise<ServiceRulesJson | undefined> => {

@@ -7,7 +7,7 @@ import { fullNameOf } from '../output/service.ts'
 import { shellQuote } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
 
-/** Returns undefined if the service is not offered, or if the node is too old to say. */
+/** Returns undefined if the service is not offered. */
 export const useSentence = async (context: Context, service: Service): Promise<string | undefined> => {
   const { calls } = service
   if (calls?.allowed === undefined) return undefined

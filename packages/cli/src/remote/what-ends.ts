@@ -16,7 +16,7 @@ export const whatEnds = async (context: Context, id: DeveloperId): Promise<strin
     const names = [...services.map(({ name }) => name), ...(total > NAMED_MAX ? ['…'] : [])].join(', ')
     return `${counted(total, 'service')}${names && ` (${names})`} and ${counted(Number(entities.total), 'instance')}`
   } catch (error) {
-    // Nodes of earlier releases do not show them to the cluster key.
+    // The numbers only add to a question, which must not fail for them.
     if (error instanceof RollcallError) return 'all its services and instances'
     throw error
   }

@@ -14,7 +14,7 @@ export interface KeptTunnelInit {
   readonly token: Token | undefined
   /** Makes it the tunnel for calls of the tools of this team. */
   readonly team?: DeveloperId
-  /** With `team`, it offers nodes a session without HTTP/2. A request in it has a `Duplex`, and only the header `:path`. */
+  /** With `team`, the session has no HTTP/2. A request in it has a `Duplex`, and only the header `:path`. */
   readonly isPlain?: boolean
   /** Without `isPlain`, it gets a stream and the headers of `node:http2`. The declarations of this package need no types of Node.js. */
   onRequest(stream: object, headers: object): void

@@ -97,10 +97,9 @@ export class TunnelConnection {
         }),
       )
     } else if (frame.type === 'welcome' && typeof frame.url === 'string' && this.#receiver === undefined) {
-      this.#receiver =
-        plain && frame.plain === true
-          ? new PlainReceiver(this.#socket, onRequest)
-          : new Receiver(socketStream(this.#socket), onRequest)
+      this.#receiver = plain
+        ? new PlainReceiver(this.#socket, onRequest)
+        : new Receiver(socketStream(this.#socket), onRequest)
       init.onOpen(frame.url)
     } else if (frame.type === 'moved') leave('the node asks its agents to move')
     else if (frame.type === 'error')

@@ -12,7 +12,6 @@
 import type { Clock } from '../clock.ts'
 import { mayHaveRun, RollcallError } from '../errors.ts'
 import { Roster } from '../roster.ts'
-import { isDenial } from './denial.ts'
 import { type Answer, exchange, type Fetch, type Request } from './exchange.ts'
 import type { Token } from './with-token.ts'
 
@@ -71,11 +70,6 @@ export class Failover {
       if (leftMs <= 0) break
       try {
         const timeoutMs = Math.min(leftMs, attemptTimeoutMs + waitMs)
-        if (request.hasContents && !(await this.#keepsContents(registry, request, timeoutMs))) {
-          const message = `${registry} runs version 0.1, which keeps no tools or long texts; upgrade the node`
-          failures.push(new RollcallError('protocol_incompatible', message, { registry }))
-          continue
-        }
         const answer = await exchange(this.#init, registry, request, timeoutMs)
         this.#roster.goTo(registry)
         this.#init.onAnswer?.(answer)
@@ -91,18 +85,6 @@ export class Failover {
       }
     }
     return { ok: false, error: summary(failures), inDoubt: inDoubt() }
-  }
-
-  /** A node of version 0.1 would store the hash and drop the content, and no later node could accept that record. */
-  async #keepsContents(registry: string, { signal }: Request, timeoutMs: number): Promise<boolean> {
-    try {
-      const { body } = await exchange(this.#init, registry, { method: 'GET', path: '/v1/info', signal }, timeoutMs)
-      return !String(body.version).startsWith('0.1.')
-    } catch (error) {
-      // Only later versions can be private.
-      if (error instanceof RollcallError && isDenial(error)) return true
-      throw error
-    }
   }
 }
 

@@ -150,12 +150,7 @@ export class KeptRecord {
     if (fields.name !== undefined) {
       const written = await client.ensure(fields, options)
       if (!this.#init.mayReplace || !lacksOwner(written.entity, options)) return written
-      return client.register(fields, options).then(
-        (entity) => ({ outcome: 'registered', entity }),
-        // Nodes of earlier releases replace no record.
-        (error: unknown) =>
-          error instanceof RollcallError && error.code === 'already_registered' ? written : Promise.reject(error),
-      )
+      return { outcome: 'registered', entity: await client.register(fields, options) }
     }
     const held = await client.get(this.id, { ...call, consistency: 'local' })
     return this.#update(client, held, differingFields(held, fields), call)
@@ -198,8 +193,7 @@ export class KeptRecord {
 
   /** Returns the record at a node, or undefined if it is to be registered again. */
   async #held(node: string, fields: EntityFields, call: CallOptions): Promise<Entity | undefined> {
-    // Nodes of earlier releases warn of `field_times`, about which the user can do nothing.
-    const client = new RollcallClient({ ...this.#init, registries: [node], onWarning: () => undefined })
+    const client = new RollcallClient({ ...this.#init, registries: [node] })
     try {
       // Without `consistency=local`, the node asks its peers for a tombstone that it has missed.
       const body = await client.read(`/v1/entities/${this.id}?federated=false&field_times=true`, call)

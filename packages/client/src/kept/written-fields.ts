@@ -55,8 +55,7 @@ export class WrittenFields {
 
   #isLost(field: string, held: Entity): boolean {
     const written = this.#fields.get(field)
-    // Nodes of earlier releases tell only the time of the whole record.
-    const updatedMs = timeOf(isJsonObject(held.field_times) ? held.field_times[field] : held.updated_at)
+    const updatedMs = timeOf(isJsonObject(held.field_times) ? held.field_times[field] : undefined)
     if (written === undefined || (updatedMs ?? -1) >= written.timeMs) return false
     // A node may show a registered value in another spelling.
     return timeOf(held.registered_at) !== written.timeMs && hashOf(field, held[field]) !== written.hash

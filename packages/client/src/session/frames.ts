@@ -87,7 +87,7 @@ export type NodeFrame =
       readonly nodes: readonly string[]
       /** Absent if the node accepts no reason in a goodbye. */
       readonly goodbyeReasons?: readonly string[]
-      /** Time of the latest operation of each added entity, by id. Absent at nodes of earlier releases. */
+      /** Time of the latest operation of each added entity, by id. */
       readonly updatedMs?: JsonObject
     }
   | {

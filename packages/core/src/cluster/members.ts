@@ -40,9 +40,6 @@ export interface Member {
 export const nodeName = (id: NodeId, member: Pick<Member, 'name'> | undefined): string =>
   member?.name ?? `node …${id.slice(-6)}`
 
-/** Returns true for the versions that send no reports and have no features. */
-export const isBeforeReports = ({ version }: NodeStatus): boolean => version.startsWith('0.1.')
-
 /** Returns true for a member that has synced, as its report says, and whose status is not ready all the same (S3c). */
 export const hasFailingStore = ({ status, report }: Member): boolean =>
   status?.ready === false && report?.ready === true && report.run === status.run
@@ -131,10 +128,6 @@ export class Members {
     member.status = status
     member.name = status.name
     member.hasOldKey = undefined
-    if (member.report?.run !== status.run && isBeforeReports(status)) {
-      member.report = undefined
-      member.supported = []
-    }
     member.heardMs = now.monotonicMs
     // Without a connection, another member could have delayed the status, so its clock value is not reliable.
     member.clockOriginMs = now.isConnected ? status.clockMs - now.monotonicMs : undefined
@@ -179,11 +172,7 @@ export class Members {
   /** Returns the nodes that other members miss and that this node does not know. */
   unheardOf(): NodeId[] {
     const missing = this.reporting().flatMap(({ report }) => report.missing)
-    return [...new Set(missing)].filter((id) => this.isUnheardOf(id))
-  }
-
-  isUnheardOf(id: NodeId): boolean {
-    return id !== this.self && !this.#members.has(id)
+    return [...new Set(missing)].filter((id) => id !== this.self && !this.#members.has(id))
   }
 
   /** Drops the reports of members that are no longer connected. Connected ones renew them before they become suspect. */

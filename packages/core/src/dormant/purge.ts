@@ -8,7 +8,7 @@ import {
   type Tombstone,
   tombstoneIn,
 } from '@rollcall/protocol'
-import { isRefused, isUsable, useFeature } from '../cluster/features.ts'
+import { isRefused } from '../cluster/features.ts'
 import type { RegistryInput } from '../engine/events.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { itemHash } from '../merge/item.ts'
@@ -70,7 +70,7 @@ const isDue = ({ dormant }: RegistryState, entry: Entry | undefined): entry is T
 
 /** Returns the cutoff that this node agrees to at the given time, or 0 if it cannot purge (T4a). */
 export const dueCutoffMs = (state: RegistryState, nodeMs: number): number => {
-  if (state.isEdge() || !isUsable(state, 'purge')) return 0
+  if (state.isEdge()) return 0
   const intervalMs = purgeIntervalMs(state.settings)
   return Math.max(0, Math.floor((nodeMs - state.settings.retentionMs) / intervalMs) * intervalMs)
 }
@@ -125,7 +125,6 @@ export const takeDormant = (context: StepContext, entry: Entry): boolean => {
 const keepDormant = (context: StepContext, tombstone: Tombstone): void => {
   const before = context.dormant.get(tombstone.id)
   if (before !== undefined && compareStandings(before, tombstone) >= 0) return
-  useFeature(context, 'purge')
   dropDormant(context, tombstone.id)
   context.store.push(...putDormant(tombstone))
   context.dormant.set(tombstone.id, tombstone)

@@ -4,21 +4,18 @@
  */
 import {
   type BeatDelta,
-  carriesUnknownFields,
   type Delta,
   type EntityId,
   type EntityRecord,
   type Entry,
   entryDelta,
   goodbyeReasonOf,
-  isServiceId,
   recordIn,
   type SignedDecision,
   type SilenceDelta,
   type SuspicionDelta,
   type Tombstone,
 } from '@rollcall/protocol'
-import { isUsable, useFeature } from '../cluster/features.ts'
 import { completeEntry } from '../contents/complete.ts'
 import type { DormantLookups, DormantTotal } from '../dormant/dormant.ts'
 import { putDormantTotal } from '../dormant/rows.ts'
@@ -109,13 +106,9 @@ export class StepContext {
   /** Merges an entry. Returns the entity if it changed, otherwise undefined. */
   join(delta: Entry, reason: TransitionReason, options: { readonly own: boolean }): EntityState | undefined {
     const held = this.state.entities.get(delta.id)
-    const entry =
-      held === undefined ? delta : merge(held.entry, delta, isUsable(this.state, 'unknown_fields') ? 'all' : 'known')
+    const entry = merge(held?.entry, delta)
     if (entry === held?.entry) return undefined
-    if (!this.state.usedFeatures.has('unknown_fields') && carriesUnknownFields(entry))
-      useFeature(this, 'unknown_fields')
     completeEntry(this.state, entry, { source: delta })
-    if (isServiceId(entry.id)) useFeature(this, 'services')
     return this.set(delta.id, entry, reason, options)
   }
 
@@ -280,6 +273,7 @@ export class StepContext {
     this.store.push(...delEntity(id))
     const rules = rulesOf(before)
     if (rules.isEnd || isEviction(reason)) return
+    this.#suspicions.delete(id)
     const note: TransitionNote = {
       kind: endEventOf(id),
       id,

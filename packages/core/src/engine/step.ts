@@ -10,11 +10,11 @@
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
-import { carriesUnknownFields, type Delta, type EntryDelta, type NodeId, type Status } from '@rollcall/protocol'
+import type { Delta, EntryDelta, NodeId, Status } from '@rollcall/protocol'
 import { rejectionOf } from '../admission/rejection.ts'
 import { forgetNode, queueRemovals } from '../admission/removal.ts'
 import { keepUntil, noteUse } from '../admission/unused.ts'
-import { featuresOfDecision, featuresOfRule, isUsable, knownFeatures, useFeature } from '../cluster/features.ts'
+import { featuresOfDecision, knownFeatures, useFeature } from '../cluster/features.ts'
 import { dormantEnd, dropDormant, takeDormant } from '../dormant/purge.ts'
 import { processBeat, receiveBeat, receiveSilence } from '../liveness/beats.ts'
 import { changeConnections, receiveSuspicion } from '../liveness/suspicion.ts'
@@ -123,7 +123,7 @@ const receiveReport = (context: StepContext, { peer, report }: Input<'report'>):
   for (const feature of knownFeatures(report.used)) useFeature(context, feature)
 }
 
-/** Stores a new member, or its new features or name, at once. After a crash this node must still miss it and wait for its upgrade. */
+/** Stores a new member, or its new features or name, at once. After a crash this node must still miss it. */
 const changeMember = (context: StepContext, id: NodeId, change: () => void): void => {
   const detailsOf = (): string | undefined => {
     const member = context.state.members.get(id)
@@ -158,7 +158,7 @@ const addRules = (context: StepContext, { rules, changes }: Input<'rules'>): voi
     if (replaced === undefined) continue
     context.store.push(putRule(rule), ...replaced.map(delRule))
     context.state.decisions.tokens.applyRule(rule)
-    for (const feature of featuresOfRule(rule)) useFeature(context, feature)
+    useFeature(context, 'rules')
     if (changes === undefined) context.copy(changeIn(rule), rule.timeMs)
     context.durable = true
   }
@@ -203,14 +203,9 @@ const mergeEntry = (context: StepContext, delta: EntryDelta, { from, source }: I
   if ((reason === undefined || reason === 'full') && takeDormant(context, delta.entry)) return
   if (reason !== undefined) {
     context.notices.push({ type: 'rejected', id: delta.id, from, reason })
-    // A node of version 0.1 can store a reference without its content. That must not keep others from becoming ready.
-    const isOwed = reason === 'incomplete' && context.state.members.get(from)?.supported?.includes('contents') === true
-    if (reason === 'from_future' || isOwed) context.state.members.markRejected(from)
+    if (reason === 'from_future' || reason === 'incomplete') context.state.members.markRejected(from)
     return
   }
-  // The sender knows that all members support this. A merge without the feature would drop the update.
-  if (!isUsable(context.state, 'unknown_fields') && carriesUnknownFields(delta.entry))
-    useFeature(context, 'unknown_fields')
   context.join(delta.entry, 'owner', { own: false })
   if (delta.beat !== undefined) noteUse(context, delta.entry, delta.beat)
 }

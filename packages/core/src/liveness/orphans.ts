@@ -3,7 +3,6 @@
  * report can arrive about them.
  */
 import type { NodeId } from '@rollcall/protocol'
-import { isUsable } from '../cluster/features.ts'
 import type { Member } from '../cluster/members.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import type { EntityState, RegistryState } from '../state/state.ts'
@@ -29,9 +28,7 @@ const isUnreachable = ({ state, monotonicMs }: StepContext, { heardMs, isLeaving
 export const watchOrphans = (context: StepContext, limit: number): number => {
   const { state } = context
   const { orphans } = state
-  const canReport = isUsable(state, 'suspects')
-  if (canReport && (hasChanged(context) || !orphans.couldReport)) orphans.scan = state.entities.values()
-  orphans.couldReport = canReport
+  if (hasChanged(context)) orphans.scan = state.entities.values()
   for (let work = 0; work < limit && orphans.scan !== undefined; work += 1 / CHECKS_PER_CHANGE) {
     const { done, value: entity } = orphans.scan.next()
     if (done === true) {

@@ -3,7 +3,6 @@
  * end of the line when callers ask for an address.
  */
 import { type BeatDelta, type EntityId, formatOf, SUSPICION_COUNT_MAX, type SuspicionDelta } from '@rollcall/protocol'
-import { isUsable } from '../cluster/features.ts'
 import type { RegistryInput } from '../engine/events.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import type { EntityState, RegistryState } from '../state/state.ts'
@@ -37,8 +36,7 @@ export const changeConnections = (
 /** Tells all nodes that no connection carries the beats of an entity. */
 export const reportSuspect = (context: StepContext, entity: EntityState): void => {
   const { suspicion } = entity.live
-  // An older node does not announce that the entity has moved to it.
-  if (suspicion?.isRefuted === false || !isUsable(context.state, 'suspects')) return
+  if (suspicion?.isRefuted === false) return
   const timeMs = Math.max(beatMs(entity.live), suspicion?.timeMs ?? 0)
   const count = Math.min(SUSPICION_COUNT_MAX, (suspicion?.count ?? 0) + 1)
   publish(context, entity, { timeMs, count, isRefuted: false })

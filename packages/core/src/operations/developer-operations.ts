@@ -21,7 +21,7 @@ import {
 import { writeProblem } from '../admission/capacity.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { handleKey } from '../names/claims.ts'
-import { admit, formProblem, type OperationResult, replaces, skippedUpdate, withOperationTime } from './operations.ts'
+import { admit, formProblem, hasOnly, type OperationResult, replaces, withOperationTime } from './operations.ts'
 
 interface DeveloperOperation {
   readonly id: DeveloperId
@@ -82,10 +82,8 @@ const write = (
   if (!next.ok) return next
   const fields = developerFieldsSet(operation, content.body)
   const handle = fields.includes('handle') ? next.value.handle?.text : undefined
-  if (before !== undefined && fields.length === 0) {
-    const skipped = skippedUpdate(context, before, { operation, body: content.body, known: DEVELOPER_UPDATE_MEMBERS })
-    if (skipped !== undefined) return skipped
-  }
+  if (before !== undefined && fields.length === 0 && hasOnly(DEVELOPER_UPDATE_MEMBERS, content.body))
+    return ok({ id, timeMs: before.updatedAtMs })
   // A repeated claim has no effect.
   if (before !== undefined && operation.kind === 'claim_handle' && before.handle?.text === handle)
     return ok({ id, timeMs: before.updatedAtMs })

@@ -19,7 +19,6 @@ import {
   type JsonObject,
   makeRecord,
   makeTombstone,
-  needsContentsFeature,
   type Operation,
   type OperationContent,
   ok,
@@ -37,7 +36,6 @@ import {
   UPDATE_MEMBERS,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
-import { featureProblem, useFeature } from '../cluster/features.ts'
 import { completeEntry } from '../contents/complete.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
@@ -82,10 +80,7 @@ export const register = (context: StepContext, operation: Operation, sent?: read
     return fail('form_mismatch', "service_proof needs the native form, because Zynd's signature does not cover it")
   const record = makeRecord({ id, publicKey, operations: [accepted.value] })
   if (!record.ok) return record
-  return (
-    secretProblem(context, record.value) ??
-    write(context, record.value, { claimsName: !isInstance, body: content.value.body, sent })
-  )
+  return secretProblem(context, record.value) ?? write(context, record.value, { claimsName: !isInstance, sent })
 }
 
 /** Returns true if a registration may replace the live record (M7). */
@@ -110,13 +105,8 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
     const fixed = fields.service_proof === undefined ? identityFieldIn(fields) : 'service_proof'
     if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the entity and cannot be updated`)
   }
-  if (fieldsSet(content.body).length === 0) {
-    const skipped = skippedUpdate(context, record, { operation, body: content.body, known: UPDATE_MEMBERS })
-    // A client repeats at each start the values that nodes do not show.
-    if (skipped?.ok === false && isRepeated(record, content.body))
-      return ok({ id: record.id, timeMs: record.updatedAtMs })
-    if (skipped !== undefined) return skipped
-  }
+  if (fieldsSet(content.body).length === 0 && hasOnly(UPDATE_MEMBERS, content.body))
+    return ok({ id: record.id, timeMs: record.updatedAtMs })
   const invalid = changeProblem(record, content.body) ?? instanceProblem(record.profile, content.body)
   if (invalid !== undefined) return invalid
   const next = recordWith(record, [operation])
@@ -126,7 +116,7 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
     return fail('validation_failed', `the update has so many unknown fields that the record would lose ${displaced}`)
   }
   const claimsName = next.value.name !== record.name
-  return write(context, next.value, { claimsName, body: content.body, sent: event.contents })
+  return write(context, next.value, { claimsName, sent: event.contents })
 }
 
 /**
@@ -140,14 +130,9 @@ const changeProblem = (record: EntityRecord, body: JsonObject): Failure | undefi
   return profileProblem(Object.fromEntries(checked.map((field) => [field, body[field]])))
 }
 
-const isRepeated = (record: EntityRecord, { entity_id: _, ...fields }: JsonObject): boolean => {
-  const signed = signedFields(record)
-  return Object.entries(fields).every(([field, value]) => JSON.stringify(value) === JSON.stringify(signed[field]))
-}
-
 /** Later fields share the limit of unknown members (V1). Returns one that an update would push out of the record. */
 const displacedField = (before: EntityRecord, after: EntityRecord, body: JsonObject): string | undefined => {
-  if (Object.keys(body).every((member) => UPDATE_MEMBERS.has(member))) return undefined
+  if (hasOnly(UPDATE_MEMBERS, body)) return undefined
   const [had, has] = [updatedMembers(before), updatedMembers(after)]
   return PROFILE_FIELDS.find((field) => had.includes(field) && !has.includes(field))
 }
@@ -158,18 +143,9 @@ const updatedMembers = (record: EntityRecord): readonly string[] =>
     return content?.ok ? Object.keys(content.value.body) : []
   })
 
-/** Returns the result of an update that sets no known field; undefined if the record must carry it (V1, V5). */
-export const skippedUpdate = (
-  { state }: StepContext,
-  { id, updatedAtMs }: { readonly id: EntityId; readonly updatedAtMs: number },
-  update: { readonly operation: Operation; readonly body: JsonObject; readonly known: ReadonlySet<string> },
-): OperationResult | undefined => {
-  const unchanged = ok({ id, timeMs: updatedAtMs })
-  if (Object.keys(update.body).every((member) => update.known.has(member))) return unchanged
-  const problem = featureProblem(state, 'unknown_fields')
-  // Zynd's clients send members that no registry keeps, and do not handle this error.
-  return problem !== undefined && update.operation.form === 'zynd' ? unchanged : problem
-}
+/** An update that sets no field has no effect, unless it has unknown members, which the record must carry (V1). */
+export const hasOnly = (known: ReadonlySet<string>, body: JsonObject): boolean =>
+  Object.keys(body).every((member) => known.has(member))
 
 /**
  * Replaces the record by a tombstone (T1). If a developer signed, the tombstone contains the registration that names
@@ -190,11 +166,7 @@ export const deregister = (context: StepContext, event: EntityOperation): Operat
 const write = (
   context: StepContext,
   record: EntityRecord,
-  {
-    claimsName,
-    body,
-    sent,
-  }: { readonly claimsName: boolean; readonly body: JsonObject; readonly sent: readonly Content[] | undefined },
+  { claimsName, sent }: { readonly claimsName: boolean; readonly sent: readonly Content[] | undefined },
 ): OperationResult => {
   const { id, profile, form } = record
   // Checks only new names, so that an entity that lost its name in a split can still update other fields.
@@ -205,11 +177,8 @@ const write = (
   }
   const [missing] = completeEntry(context.state, record, { sent })
   if (missing !== undefined) return fail('validation_failed', `the request lacks the content ${missing.hash}`)
-  const isLong = needsContentsFeature(body)
-  const problem =
-    (isLong ? featureProblem(context.state, 'contents') : undefined) ?? writeProblem(context.state, record)
+  const problem = writeProblem(context.state, record)
   if (problem !== undefined) return problem
-  if (isLong) useFeature(context, 'contents')
   context.join(record, 'owner', { own: true })
   return ok({ id, timeMs: record.updatedAtMs })
 }

@@ -98,11 +98,6 @@ export const METRICS = {
     help: 'Time to rebuild the bloom filter, in steps.',
   },
   search_seconds: { kind: 'histogram', labels: [], help: 'Duration of searches.' },
-  search_fanout_nodes: {
-    kind: 'histogram',
-    labels: [],
-    help: 'Deprecated: use rollcall_forwarded_nodes. Counts only searches.',
-  },
   forwarded_nodes: { kind: 'histogram', labels: [], help: 'Full nodes asked per request (edge nodes).' },
   audit_length: { kind: 'gauge', labels: [], help: 'Links in the audit chain of this node.' },
   http_request_seconds: { kind: 'histogram', labels: ['route', 'code'], help: 'Duration of HTTP requests.' },
@@ -141,7 +136,6 @@ export const METRICS = {
     help: '1 if the nodes have converged, no member is missing and no warning is severe, else 0.',
   },
   dormant_tombstones: { kind: 'gauge', labels: [], help: 'Purged tombstones that this node keeps on disk.' },
-  graves: { kind: 'gauge', labels: [], help: 'Deprecated: use rollcall_dormant_tombstones.' },
   ready: { kind: 'gauge', labels: [], help: '1 if this node serves requests, else 0.' },
   build_info: {
     kind: 'gauge',

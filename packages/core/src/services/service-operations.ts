@@ -16,7 +16,6 @@ import {
   serviceRecordWith,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
-import { featureProblem } from '../cluster/features.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { admit, type OperationResult, withOperationTime } from '../operations/operations.ts'
 import type { RegistryState } from '../state/state.ts'
@@ -54,7 +53,6 @@ const changed = (
 ): Result<ServiceRecord> => {
   const isNew = !('kind' in service)
   const problem =
-    featureProblem(state, 'services') ??
     (isNew || body.keys !== undefined ? serviceKeysProblem(body.keys) : undefined) ??
     expiryProblem(state, body) ??
     (isNew ? quotaProblem(state, service) : undefined)

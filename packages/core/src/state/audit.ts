@@ -87,7 +87,7 @@ export const nextLink = (head: AuditHead, fact: AuditFact): AuditLink => {
   return { number, previous: head.hash, fact, hash: hashOf(number, head.hash, fact) }
 }
 
-/** Creates the link of a change. It has the members of any other link, so that earlier releases can verify it. */
+/** Creates the link of a change. It has the members of any other link, so that all links are verified alike. */
 export const changeLink = (
   head: AuditHead,
   given: Change,

@@ -66,8 +66,6 @@ export class Orphans {
   /** Monotonic time until which the entities of this node may take to return after its start. */
   returnByMs: number | undefined
   hasWaited = false
-  /** False while a member lacks the feature. Connections that are lost meanwhile are reported afterwards. */
-  couldReport = true
 }
 
 export class RegistryState {

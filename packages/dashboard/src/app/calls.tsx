@@ -96,12 +96,7 @@ const headline = ({ times, complete, unanswered }: CallSummary, when: string): s
 /** Returns a sentence for each reason why calls are missing. */
 const missingIn = (summary: CallSummary | undefined, log: CallLog | undefined, nowMs: number): readonly string[] => {
   const silent = [...new Set([summary, log].flatMap((answer) => answer?.unanswered.map(nodeName) ?? []))]
-  // An edge node can pass the request to an older node, whose answer lacks the list.
-  const outdated = summary === undefined ? [] : (summary.outdated?.map(nodeName) ?? ['The node that answered'])
   return [
-    ...outdated.map(
-      (name) => `${name} is older than release 0.5, so it logs no instances, and cannot filter by name or request id.`,
-    ),
     ...(silent.length === 0
       ? []
       : [`The calls at ${silent.join(', ')} are missing, because no answer came from there.`]),

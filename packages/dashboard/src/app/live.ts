@@ -2,7 +2,7 @@
 
 import type { EventSchema, Received } from '@rollcall/answers'
 import { useEffect, useState } from 'preact/hooks'
-import { type ApiError, type Cluster, type ClusterNode, type History, request } from './api.ts'
+import { type ApiError, type Cluster, type History, request } from './api.ts'
 import { followEvents } from './event-stream.ts'
 
 export interface RegistryEvent extends Omit<Received<typeof EventSchema>, 'home_node'> {
@@ -67,11 +67,7 @@ export const eventIn = (type: string, data: string, after: string | undefined): 
   TYPES.includes(type) ? { ...JSON.parse(data), after } : undefined
 
 const onCluster = (data: string): void => {
-  const status = JSON.parse(data)
-  // During an upgrade, the stream may come from a node of version 0.1, which lacks these members.
-  const missing = status.nodes.flatMap(({ node_id, state }: ClusterNode) => (state === 'alive' ? [] : [node_id]))
-  const healthy = status.converged && missing.length === 0
-  update({ cluster: { lag_seconds: 0, warnings: [], missing, healthy, ...status } })
+  update({ cluster: JSON.parse(data) })
   if (Date.now() - reloadedMs > REFRESH_MS && !document.hidden) reloadSoon()
 }
 

@@ -41,7 +41,7 @@ export interface CatalogQuery {
 
 const invalid = (name: string, problem: string): Failure => fail('validation_failed', `invalid ${name}: ${problem}`)
 
-/** Takes a warning. Release 0.1 skipped the members that it could not use, so they are no reason to refuse a request. */
+/** Takes a warning. A member that cannot be used is no reason to refuse a request. */
 type Warn = (text: string) => void
 const SILENT: Warn = () => undefined
 
@@ -139,7 +139,7 @@ const LIST_FILTER = field.convert(
   parseListFilter,
 )
 
-/** An invalid filter is a value here, because release 0.1 answered whatever the filter said. */
+/** An invalid filter is a value here, so that the route can answer with a warning. */
 export const CATALOG_LIST = {
   ...CATALOG_PAGE,
   filter: { ...LIST_FILTER, read: (given: Json | undefined) => ok(LIST_FILTER.read(given, 'filter')) },

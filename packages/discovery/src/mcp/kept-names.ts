@@ -179,7 +179,6 @@ export class KeptNames {
         after = keyOf(last)
       }
     } catch (error) {
-      // Nodes of 0.3.0 do not know the question.
       this.#host.log.debug('asking a peer for its names of MCP servers failed', { peer, error })
     }
   }

@@ -1,13 +1,12 @@
 /** Audit chain of this node (A1): `GET /v1/audit` lists its links and `GET /v1/audit/verify` verifies all of it. */
 
-import { AuditReportSchema, deprecated } from '@rollcall/answers'
+import { AuditReportSchema } from '@rollcall/answers'
 import type { AuditChain, AuditLink, AuditReport, Clock } from '@rollcall/core'
 import { field, inQuery, invalidField, isoTime, pageLimit } from '@rollcall/http'
 import { base16, formatSignature, ok, parseNodeId } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
-import { stampOf } from '../views/deprecated.ts'
 import { gapsJson } from './audit-log.ts'
 
 const LinkSchema = Type.Object({
@@ -22,8 +21,11 @@ const LinkSchema = Type.Object({
   reason: Type.String(),
   home_node: Type.String(),
   changed_at: Type.String({ format: 'date-time', description: 'Time of the newest operation or heartbeat.' }),
-  attendant: deprecated(Type.String(), 'home_node'),
-  stamp: deprecated(Type.Union([Type.String(), Type.Null()]), 'changed_at'),
+  stamp: Type.Optional(
+    Type.Union([Type.String(), Type.Null()], {
+      description: 'Only in a link from store format 1, whose hash covers it.',
+    }),
+  ),
 })
 const LinksSchema = Type.Object({
   node_id: Type.String(),
@@ -158,13 +160,12 @@ const linkJson = ({ number, previous, hash, fact }: AuditLink): Static<typeof Li
   reason: fact.reason,
   home_node: fact.homeNode,
   changed_at: isoTime(fact.changedAtMs),
-  attendant: fact.homeNode,
-  stamp: fact.stamp === undefined ? stampOf(fact.changedAtMs) : fact.stamp,
+  ...(fact.stamp !== undefined && { stamp: fact.stamp }),
 })
 
 /** A link as a node prints it for a collector: with the actor, and with all that its hashes cover. */
 export const auditRecordJson = (link: AuditLink): object => {
-  const { attendant: _, stamp: __, ...json } = linkJson(link)
+  const { stamp: _, ...json } = linkJson(link)
   if (link.change === undefined) return json
   const { action, team, name, detail, actor, salt } = link.change
   return { ...json, action, developer_id: team, name, detail, actor: { ...actor, salt: base16(salt) } }

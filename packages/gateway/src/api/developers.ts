@@ -24,7 +24,6 @@ import { developerIdOf, developerOf, developerWarnings, ok } from '@rollcall/pro
 import { readListPage } from '../paging/list-page.ts'
 import { type Route, route } from '../route.ts'
 import { LIST_LIMIT_MAX } from '../settings.ts'
-import { stampOf } from '../views/deprecated.ts'
 import {
   DeveloperAnswerSchema,
   DeveloperEntitiesSchema,
@@ -158,7 +157,6 @@ export const developersRoutes: readonly Route[] = [
         developer_id: id,
         message: 'deregistered',
         deregistered_at: isoTime(deregisteredAtMs),
-        stamp: stampOf(deregisteredAtMs),
       }))
     },
   }),

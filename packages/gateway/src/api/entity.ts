@@ -1,6 +1,6 @@
 /** `GET`, `PUT` and `DELETE /v1/entities/{id}`: reads, updates and deregisters one entity. */
 
-import { type EntityJson, EntityRef, ForeignSchema, stampSchema } from '@rollcall/answers'
+import { type EntityJson, EntityRef, ForeignSchema } from '@rollcall/answers'
 import type { EntityView } from '@rollcall/core'
 import {
   entityInPath,
@@ -29,7 +29,6 @@ import {
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Call, type Route, route } from '../route.ts'
-import { stampOf } from '../views/deprecated.ts'
 import { entityJson, withFields } from '../views/entity-view.ts'
 import { foreignJson } from '../views/foreign-view.ts'
 import { entityOperations, fieldWarnings, tryOperations } from './entity-operations.ts'
@@ -40,7 +39,6 @@ const DeregisteredSchema = Type.Object({
   entity_id: Type.String(),
   message: Type.String(),
   deregistered_at: Type.String({ format: 'date-time' }),
-  stamp: stampSchema('deregistered_at'),
 })
 
 const CONSISTENCY: Field<'local' | 'fresh'> = {
@@ -166,7 +164,6 @@ export const entityRoutes: readonly Route[] = [
         entity_id: id,
         message: 'deregistered',
         deregistered_at: isoTime(deregisteredAtMs),
-        stamp: stampOf(deregisteredAtMs),
       }))
     },
   }),

@@ -104,7 +104,7 @@ export const handlesRoutes: readonly Route[] = [
     served: 'forwarded',
     params,
     docs: { summary: 'Get the developer that holds a handle', tag, responses: { 200: HandleSchema } },
-    // `rollcall token mint --handle` of release 0.2 has the cluster key, and may have no token yet.
+    // `rollcall token mint --handle` has the cluster key, and may have no token yet.
     isOwner: ({ context, params }, key) =>
       context.registry.cluster.isClusterKey(key) || holdsHandle(context, params.handle, key),
     handler: ({ context, params: { handle } }) =>

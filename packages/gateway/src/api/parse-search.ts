@@ -45,9 +45,9 @@ const IGNORED_MAX = 10
 const IGNORED_CHARS_MAX = 64
 
 /** Returns the names of the first fields that a search does not read, shortened. */
-const ignoredFields = (fields: JsonObject, invalid: ReadonlyMap<string, string>): string[] =>
+const ignoredFields = (fields: JsonObject): string[] =>
   Object.keys(fields)
-    .filter((name) => !SEARCH_FIELDS.has(name) || invalid.has(name))
+    .filter((name) => !SEARCH_FIELDS.has(name))
     .slice(0, IGNORED_MAX)
     .map((name) => cutText(name, IGNORED_CHARS_MAX))
 
@@ -78,7 +78,6 @@ const TARGET = {
   federated: field.flag({ description: 'Also searches the linked registries that the caller may use.' }),
 }
 
-/** Earlier releases ignored this name, so no value of it is refused. */
 const IMPLIED = field.flag({
   description: 'With group=service: the watched entries of an implied service are one result too.',
 })
@@ -115,18 +114,6 @@ const FILTERS = {
   ),
   skills: field.alias(field.words({ description: 'Raises the score of entities with these skills.' }), 'skill'),
 }
-
-/** Release 0.1 ignored these names, so its programs may send any value under them. */
-const LATER_FILTERS = ['tool', 'all_tags', 'version', 'label', 'labels', 'service', 'group'] as const
-
-/** Returns a warning by name for each later filter that is invalid. A search ignores those. */
-const invalidFilters = (fields: JsonObject): ReadonlyMap<string, string> =>
-  new Map(
-    LATER_FILTERS.filter((name) => fields[name] !== undefined).flatMap((name) => {
-      const value = FILTERS[name === 'labels' ? 'label' : name].read(fields[name] ?? undefined, name)
-      return value.ok ? [] : [[name, `${value.message}; it was ignored`] as const]
-    }),
-  )
 
 const SearchSchema = schemaOfFields({ ...TARGET, implied: IMPLIED, ...FILTERS })
 
@@ -182,7 +169,6 @@ export interface ParsedSearch {
   readonly isFederated: boolean
   readonly groupsImplied: boolean
   readonly ignored: readonly string[]
-  readonly warnings: readonly string[]
 }
 
 /** Reads a search from the fields that `fieldsOf` finds in a request. */
@@ -194,10 +180,7 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
     const enrich = TARGET.enrich.read(fields.enrich, 'enrich')
     const federated = TARGET.federated.read(fields.federated, 'federated')
     const implied = IMPLIED.read(fields.implied, 'implied')
-    const invalid = invalidFilters(fields)
-    const valid =
-      invalid.size === 0 ? fields : Object.fromEntries(Object.entries(fields).filter(([name]) => !invalid.has(name)))
-    const input = parseSearch(valid, {
+    const input = parseSearch(fields, {
       defaultLimit: settings.search.defaultLimit,
       maxLimit: settings.search.maxLimit,
     })
@@ -206,8 +189,7 @@ export const searchIn = (fieldsOf: (request: FastifyRequest) => JsonObject | und
       hasCards: enrich.ok && enrich.value,
       isFederated: federated.ok && federated.value,
       groupsImplied: implied.ok && implied.value && fields.group === 'service',
-      ignored: ignoredFields(fields, invalid),
-      warnings: [...invalid.values()],
+      ignored: ignoredFields(fields),
     }))
   },
 })

@@ -35,7 +35,6 @@ export const policyRoute: Route = route({
         settings: own && formatPolicySettings(own.settings),
         keys_in_files: own?.keysInFiles ?? [],
       })),
-      obstacle: cluster.policy.obstacle()?.message,
       ...confirmationJson(confirmation),
     })
   },

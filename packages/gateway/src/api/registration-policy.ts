@@ -1,5 +1,5 @@
 import { allows, asRegistrant, type Principal } from '@rollcall/core'
-import { isUnknownToken, scopeDenial } from '@rollcall/http'
+import { scopeDenial } from '@rollcall/http'
 import {
   type DeveloperId,
   developerIdOf,
@@ -79,6 +79,5 @@ const admit = (
   // A node that is not ready refuses the write by itself, with a better reason.
   if (!needsToken) return policy.certainty === 'unsure' && cluster.readiness().ready ? LACKS_POLICY : ok(undefined)
   const { code, message } = scopeDenial(principal, 'register', 'this node requires one for registrations')
-  // Clients of earlier releases expect 403 for a wrong token.
-  return fail(isUnknownToken(principal.rejection) ? 'forbidden' : code, message, SETTING)
+  return fail(code, message, SETTING)
 }

@@ -2,7 +2,7 @@
 
 import { GroupedAnswerSchema, type SearchAnswerJson } from '@rollcall/answers'
 import type { SearchAnswer, SearchAnswerHit } from '@rollcall/core'
-import { bodyText, isoTime, queryOf, type RouteDocs, unknownNames, warn } from '@rollcall/http'
+import { bodyText, isoTime, queryOf, type RouteDocs, unknownNames } from '@rollcall/http'
 import type { CardResult, FoundHit, LinkedAnswer } from '@rollcall/module'
 import { type SearchInput, unansweredIn } from '@rollcall/module'
 import { type EntityId, isWellFormedJson, type JsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
@@ -70,12 +70,11 @@ const formFields = (body: string): JsonObject | undefined => {
 
 const search = async (
   context: GatewayContext,
-  { input, hasCards, isFederated, groupsImplied, ignored, warnings }: ParsedSearch,
+  { input, hasCards, isFederated, groupsImplied, ignored }: ParsedSearch,
   reply: FastifyReply,
 ): Promise<Result<SearchAnswerJson>> => {
   const { clock, finder } = context
   const { request } = reply
-  warn(reply, warnings)
   const startedMs = clock.monotonicMs()
   const found = await finder.search({ context, request }, input, isFederated)
   if (!found.ok) return found

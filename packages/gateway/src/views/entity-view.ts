@@ -24,7 +24,6 @@ import {
   unspecifiedHostWarning,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { stampOf } from './deprecated.ts'
 
 /** Options of the conversion. `nodeId` is this node, which is the home of entities that never sent a heartbeat. */
 export interface EntityJsonOptions {
@@ -94,9 +93,6 @@ export const entityJson = (view: EntityView, options: EntityJsonOptions): Entity
     last_heartbeat: view.lastBeatMs === undefined ? null : isoTime(view.lastBeatMs),
     as_of: isoTime(view.asOfMs),
     home_node: view.homeNode ?? null,
-    attendant: view.homeNode ?? null,
-    incarnation: stampOf(record.registeredAtMs),
-    stamp: stampOf(record.updatedAtMs),
     duplicate_instance: view.duplicateInstance,
     health: view.health ?? null,
     last_rejection: view.lastRejection === undefined ? undefined : rejectionJson(view.lastRejection),

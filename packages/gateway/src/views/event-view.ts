@@ -22,5 +22,5 @@ export const eventJson = (event: RegistryEvent): EventJson => ({
   ...(event.reason === undefined ? {} : { reason: event.reason }),
   ...(event.toolsHash === undefined ? {} : { tools_hash: event.toolsHash }),
   ...(event.previousToolsHash === undefined ? {} : { previous_tools_hash: event.previousToolsHash }),
-  ...(event.homeNode === undefined ? {} : { home_node: event.homeNode, attendant: event.homeNode }),
+  ...(event.homeNode === undefined ? {} : { home_node: event.homeNode }),
 })

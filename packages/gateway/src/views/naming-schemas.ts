@@ -1,6 +1,6 @@
 /** Response schemas for developers, handles and names (zynd-wire.md §4.3). */
 
-import { EntityRef, RelayUrl, routesSchema, stampSchema } from '@rollcall/answers'
+import { EntityRef, RelayUrl, routesSchema } from '@rollcall/answers'
 import { type Static, Type } from '@sinclair/typebox'
 
 const Time = Type.String({ format: 'date-time' })
@@ -30,7 +30,6 @@ export const DeveloperSchema = Type.Object(
     registered_at: Time,
     created_at: Time,
     updated_at: Time,
-    stamp: stampSchema('updated_at'),
   },
   { $id: 'Developer', title: 'Developer' },
 )
@@ -46,7 +45,6 @@ export const DeveloperGoneSchema = Type.Object({
   developer_id: Type.String(),
   message: Type.String(),
   deregistered_at: Time,
-  stamp: stampSchema('deregistered_at'),
 })
 
 export const DeveloperEntitiesSchema = Type.Object({

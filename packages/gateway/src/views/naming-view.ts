@@ -11,7 +11,6 @@ import {
   protocolsOf,
   registrationSignature,
 } from '@rollcall/protocol'
-import { stampOf } from './deprecated.ts'
 import { registryId } from './entity-view.ts'
 import { routesJson } from './instance-view.ts'
 import { type BindingJson, type DeveloperJson, RESOLVED_INSTANCES_MAX, type VersionJson } from './naming-schemas.ts'
@@ -43,7 +42,6 @@ export const developerJson = (view: DeveloperView, nodeId: NodeId): DeveloperJso
     registered_at: registeredAt,
     created_at: registeredAt,
     updated_at: isoTime(updatedAtMs),
-    stamp: stampOf(updatedAtMs),
   }
 }
 

@@ -43,7 +43,7 @@ const clusterNodeJson = (node: ClusterNodeView): ClusterNodeJson => ({
   attached_entities: node.attached ?? null,
   digest: node.digest,
   full: node.full,
-  entities: { ...node.counts, dormant: node.dormant, graves: node.dormant },
+  entities: { ...node.counts, dormant: node.dormant },
   audit: node.auditHead === undefined ? null : auditJson(node.auditHead),
 })
 

@@ -1,7 +1,7 @@
 /** Turns the token of a request into a principal, and reports when that token ends. */
 import type { IncomingMessage } from 'node:http'
 import { ANONYMOUS, allows, type Clock, type Principal, writesFor } from '@rollcall/core'
-import { type Failure, fail, type Result, withoutTeamKey } from '@rollcall/protocol'
+import { fail, type Result, withoutTeamKey } from '@rollcall/protocol'
 
 /** One kind of tokens. */
 export interface TokenSource {
@@ -21,10 +21,6 @@ const UNSET_VARIABLE = fail(
   'unauthenticated',
   'invalid token: the client sent the name of an environment variable instead of its value. Set the variable, and restart the client',
 )
-
-/** Routes of earlier releases answer these failures with 403. Compares messages, because edge nodes pass on only those. */
-export const isUnknownToken = (rejection: Failure | undefined): boolean =>
-  rejection?.message === UNKNOWN_TOKEN.message || rejection?.message === UNSET_VARIABLE.message
 
 const RECHECK_MS = 1_000
 

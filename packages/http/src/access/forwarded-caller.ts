@@ -120,14 +120,13 @@ const stranger = (rejection: typeof FORGED): Caller => ({
   isDenied: false,
 })
 
-/** Edge nodes of release 0.2 do not send it. */
-const readPerson = (reader: Reader): { readonly note?: string; readonly memberOf?: readonly DeveloperId[] } => {
+const readPerson = (reader: Reader): { readonly note: string; readonly memberOf: readonly DeveloperId[] } => {
   const person = { note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax), memberOf: readTeams(reader) }
   reader.skipRest()
   return person
 }
 
-/** Why the edge node has not accepted the caller's token. Edge nodes of release 0.3 do not send it. */
+/** Why the edge node has not accepted the caller's token. */
 const readRejection = (reader: Reader): Failure => {
   const [code, message] = [reader.text('code', 64), reader.text('message', 4 * REJECTION_CHARS_MAX)]
   reader.skipRest()
@@ -140,7 +139,7 @@ const decodeStatement = (payload: Uint8Array): Result<Statement> =>
     const [address, isDenied] = [reader.text('address', 64), reader.uint('denied', 1) === 1]
     const subject = reader.text('subject', SUBJECT_CHARS_MAX)
     const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
-    const { note = '', memberOf = [] } = reader.hasMore() ? reader.nested('person', readPerson) : {}
+    const { note, memberOf } = reader.nested('person', readPerson)
     const rejection = reader.hasMore() ? reader.nested('rejection', readRejection) : undefined
     reader.skipRest()
     const unbound = memberOf.length > 0 && { teams: memberOf, registersUnder: [] }

@@ -99,7 +99,6 @@ export class Forwarder {
     })
     relay.abort(answered)
     this.#init.metrics.observe('forwarded_nodes', relay.asked)
-    if (request.routeOptions.url === '/v1/search') this.#init.metrics.observe('search_fanout_nodes', relay.asked)
     return reply.code(response.status).headers(responseHeaders(response.headers)).send(response.body)
   }
 
@@ -131,11 +130,7 @@ export class Forwarder {
     }
   }
 
-  #rejectionOf({ headers, callerAddress, forwarded, declared, principal }: FastifyRequest): Failure | undefined {
-    // A full node of release 0.3 would report a missing token.
-    const needsToken =
-      declared?.access === 'registrant' && this.#init.registry.cluster.policy.current.registration.needsToken
-    if (needsToken && principal.rejection !== undefined) return principal.rejection
+  #rejectionOf({ headers, callerAddress, forwarded }: FastifyRequest): Failure | undefined {
     if (headers.via?.includes(VIA) === true || forwarded !== undefined)
       return fail('node_not_ready', 'passed on twice: http.public_url of a full node leads to an edge node')
     if (this.#running.total < RUNNING_MAX && this.#running.of(callerAddress) < RUNNING_PER_ADDRESS_MAX) return undefined

@@ -1,6 +1,5 @@
 import { ANONYMOUS, allows, type Principal, writesFor } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
-import { isUnknownToken } from '../access/authenticator.ts'
 import { scopeDenial } from '../access/read-access.ts'
 
 /** Each kind of access, with its security requirements in OpenAPI. The registry verifies signatures. */
@@ -49,7 +48,7 @@ export const denialOf = (access: Access, principal: Principal): Failure | undefi
   if (access !== 'token' && access !== 'admin') return undefined
   if (allows(principal, access === 'token' ? 'read' : 'admin')) return undefined
   const { rejection } = principal
-  if (rejection !== undefined && !isUnknownToken(rejection)) return rejection
+  if (rejection !== undefined) return rejection
   if (principal.scopes.some((scope) => scope !== 'read'))
     return scopeDenial(principal, access === 'token' ? 'read' : 'admin', '')
   if (access === 'token') {

@@ -42,7 +42,6 @@ const entry = (setting: Setting, name: string): string =>
 export const renderDefaultToml = (): string => {
   const sections = new Map<string, string[]>()
   for (const setting of SETTINGS) {
-    if ('deprecated' in setting) continue
     const [section, name] = splitKey(setting.key)
     sections.set(section, [...(sections.get(section) ?? []), entry(setting, name)])
   }

@@ -2,8 +2,7 @@
 import { homedir, hostname } from 'node:os'
 import { parsePath } from '@rollcall/identity/node'
 import { configOf, type SettingValue } from '@rollcall/settings'
-import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
-import { contradictions, loweredSkewSeconds } from './relations.ts'
+import { contradictions } from './relations.ts'
 import { type Config, SETTINGS, type SettingKey } from './settings.ts'
 import { fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
 import { describeAllowed, readValue, showValue } from './values.ts'
@@ -52,22 +51,9 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
     sources.set(setting.key, source)
   }
   if (values.get('node.name') === '') values.set('node.name', hostname())
-  const warnings = DEPRECATED_SETTINGS.flatMap(({ key, reason }) => {
-    const source = sources.get(key)
-    if (source === 'default') return []
-    const isUnused = key === 'mesh.psk_file' && (values.get(key) === '' || values.get('mesh.cluster_key_file') !== '')
-    return `${key} (${source}) is deprecated. ${isUnused ? 'It has no effect here: mesh.cluster_key_file replaces it.' : reason}`
-  })
+  const warnings: string[] = []
   if (fileWarning !== undefined) warnings.push(`the path of the configuration file ${fileWarning}.`)
   warnings.push(...[...remarks.values()].flat(), ...unknownVariables(environment).map(({ warning }) => warning))
-  const skew = loweredSkewSeconds(configOf(SETTINGS, values))
-  if (skew !== undefined) {
-    warnings.push(
-      `using heartbeat.max_clock_skew_seconds = ${skew} instead of ${values.get('heartbeat.max_clock_skew_seconds')}: heartbeat.inactive_threshold_seconds must be at least 4 × the skew + 2 × heartbeat.interval_seconds. Raise the threshold or lower the skew.`,
-    )
-    values.set('heartbeat.max_clock_skew_seconds', skew)
-    sources.set('heartbeat.max_clock_skew_seconds', 'lowered to fit heartbeat.inactive_threshold_seconds')
-  }
   const threshold = Number(values.get('heartbeat.inactive_threshold_seconds'))
   if (
     sources.get('limits.socket_idle_seconds') === 'default' &&

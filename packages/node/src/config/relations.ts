@@ -67,16 +67,4 @@ export const contradictions = (config: Config): readonly string[] => [
   ...MODULES.flatMap((module) => module.problems?.(config) ?? []),
 ]
 
-/**
- * Returns a lower clock skew for a threshold that the first release accepted, and that is too short for the configured
- * skew. That release required 3 × skew + 2 × interval.
- */
-export const loweredSkewSeconds = (config: Config): number | undefined => {
-  const { intervalSeconds, maxClockSkewSeconds } = config.heartbeat
-  const room = threshold(config) - 2 * intervalSeconds
-  const isBetween =
-    holds('at least', room, 3 * maxClockSkewSeconds) && !holds('at least', room, 4 * maxClockSkewSeconds)
-  return isBetween ? Math.floor((room / 4) * 1000) / 1000 : undefined
-}
-
 const round = (value: number): number => Number(value.toFixed(6))

@@ -2,9 +2,8 @@
 import { settingsOf } from '@rollcall/module/declaration'
 import { type ConfigOf, NODE_SETTINGS } from '@rollcall/settings'
 import { MODULES } from '../modules.ts'
-import { DEPRECATED_SETTINGS } from './deprecated-settings.ts'
 
-export const SETTINGS = [...NODE_SETTINGS, ...settingsOf(MODULES), ...DEPRECATED_SETTINGS] as const
+export const SETTINGS = [...NODE_SETTINGS, ...settingsOf(MODULES)] as const
 
 export type SettingKey = (typeof SETTINGS)[number]['key']
 export type Config = ConfigOf<typeof SETTINGS>

@@ -40,10 +40,10 @@ const settingOf = (key: string): Given['setting'] | undefined => SETTINGS.find((
 /** A variable from a file with Windows line endings ends with a carriage return. */
 const fromKeyAndText = (key: string, text: string, source: string): Gathered => fromEntry(key, text.trim(), source)
 
-const CURRENT_KEYS = SETTINGS.filter((setting) => !('deprecated' in setting)).map(({ key }) => key)
+const KEYS = SETTINGS.map(({ key }) => key)
 
 const unknownKey = (key: string, source: string): string => {
-  const near = nearest(key.slice(0, 200), CURRENT_KEYS)
+  const near = nearest(key.slice(0, 200), KEYS)
   if (near === undefined) return `unknown setting ${key} (${source}).`
   const variable = source.startsWith('environment') ? ` (${environmentName(near)})` : ''
   return `unknown setting ${key} (${source}); did you mean ${near}${variable}?`

@@ -25,7 +25,7 @@ const OTHERS = [
   'DEV_CHILD',
 ]
 const nameOf = ({ key }: { readonly key: string }): string => environmentName(key).slice(PREFIX.length)
-const SUGGESTED = [...OTHERS, ...SETTINGS.filter((setting) => !('deprecated' in setting)).map(nameOf)]
+const SUGGESTED = [...OTHERS, ...SETTINGS.map(nameOf)]
 
 /** Variables of the compose file, of the tests, and of the files that `rollcall import` writes. */
 const TOOLS =

@@ -15,7 +15,7 @@ export const objectionToFounding = async (
   const { node, mesh } = config
   const hasKey = existsSync(join(node.dataDir, KEY_FILE))
   if (await isOfFirstRelease(store)) {
-    const hasPeers = mesh.join.length > 0 || mesh.allowPeers.length > 0 || (await listsMembers(store))
+    const hasPeers = mesh.join.length > 0 || (await listsMembers(store))
     const mayFound = node.mode === 'full' && (!hasPeers || clusterKeyFile(config).isChosen)
     return mayFound ? undefined : (nodeId) => upgradeSteps(config, nodeId)
   }

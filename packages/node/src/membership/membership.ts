@@ -6,7 +6,7 @@ import { equalBytes, issueCertificate, type NodeId, type Signer } from '@rollcal
 import type { Config } from '../config/index.ts'
 import { followHandover } from '../rekey/follow-handover.ts'
 import { isValid } from './certificate.ts'
-import { ClusterKeyError, clusterKeyFile, createClusterKey, readConfiguredKey } from './cluster-key.ts'
+import { ClusterKeyError, clusterKeyFile, createClusterKey, readClusterKey } from './cluster-key.ts'
 import { objectionToFounding } from './founding.ts'
 import type { Invitation } from './invitation.ts'
 import {
@@ -109,12 +109,9 @@ const withoutInvitation = async (
   retiredKeys: readonly Uint8Array[],
 ): Promise<{ key: NodeKey; granted: Grant }> => {
   const keyFile = clusterKeyFile(config)
-  let cluster = await readConfiguredKey(keyFile)
+  let cluster = await readClusterKey(keyFile.path)
   if (cluster !== undefined && isAmong(retiredKeys, cluster.publicKey)) {
-    const remedy = keyFile.isPreShared
-      ? 'remove the setting mesh.psk_file'
-      : 'delete the file, or put the new key there'
-    log.warn(`the cluster key in ${keyFile.path} was replaced; ${remedy}`)
+    log.warn(`the cluster key in ${keyFile.path} was replaced; delete the file, or put the new key there`)
     cluster = undefined
   }
   const isWithoutCluster = cluster === undefined && copies.length === 0

@@ -11,7 +11,7 @@ import { equalBytes, type NodeId } from '@rollcall/protocol'
 import { type Found, isOfCluster, keyOf, readHandover, retiredBy } from '../rekey/follow-handover.ts'
 import { startError } from '../start-error.ts'
 import { isValid } from './certificate.ts'
-import { type ClusterKey, ClusterKeyError, clusterKeyFile, createClusterKey, readConfiguredKey } from './cluster-key.ts'
+import { type ClusterKey, ClusterKeyError, clusterKeyFile, createClusterKey, readClusterKey } from './cluster-key.ts'
 import { establishMembership, type MembershipInit } from './membership.ts'
 import { isAmong, type Membership, readMembershipFile } from './saved-membership.ts'
 
@@ -46,7 +46,7 @@ export const setUpNodes = async (init: SetUpInit, dataDirs: readonly string[]): 
   const handover = await readHandover(join(dirname(file.path), HANDOVER_FILE))
   const folders = await Promise.all(dataDirs.map(readFolder))
   requireDistinct(folders, file.path)
-  const found = await readConfiguredKey(file)
+  const found = await readClusterKey(file.path)
   const isNew = found === undefined && handover === undefined && dataDirs.every(isUnused)
   const retiredKeys = [
     ...folders.flatMap(({ saved }) => saved?.retiredKeys ?? []),

@@ -2,13 +2,13 @@ import { join } from 'node:path'
 import { MEMBERSHIP_FILE } from '@rollcall/data'
 import { type Decision, signDecision } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { type ClusterKey, ClusterKeyError, clusterKeyFile, readConfiguredKey } from './cluster-key.ts'
+import { type ClusterKey, ClusterKeyError, clusterKeyFile, readClusterKey } from './cluster-key.ts'
 import { isAmong, readMembershipFile } from './saved-membership.ts'
 
 /** Reads the cluster key of this machine. @throws ClusterKeyError if it is missing, or if its node knows that it was replaced. */
 export const requireClusterKey = async (config: Config): Promise<ClusterKey> => {
   const file = clusterKeyFile(config)
-  const cluster = await readConfiguredKey(file)
+  const cluster = await readClusterKey(file.path)
   const saved = await readMembershipFile(join(config.node.dataDir, MEMBERSHIP_FILE))
   const retiredKeys = saved !== undefined && 'retiredKeys' in saved ? saved.retiredKeys : []
   if (cluster !== undefined && isAmong(retiredKeys, cluster.publicKey))

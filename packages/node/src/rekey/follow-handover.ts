@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
 import { equalBytes } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
-import { ClusterKeyError, clusterKeyFile, readConfiguredKey } from '../membership/cluster-key.ts'
+import { ClusterKeyError, clusterKeyFile, readClusterKey } from '../membership/cluster-key.ts'
 import type { MembershipInit } from '../membership/membership.ts'
 import { isAmong, type Membership } from '../membership/saved-membership.ts'
 import { decodeHandover, HANDOVER_BYTES_MAX, type Handover } from './handover-file.ts'
@@ -54,7 +54,7 @@ export const followHandover = async (
 const requireKeyOf = async ({ config, invitation }: MembershipInit, found: readonly Found[]): Promise<void> => {
   const [first] = found
   if (first === undefined) return
-  const key = invitation?.clusterKey ?? (await readConfiguredKey(clusterKeyFile(config)))?.publicKey
+  const key = invitation?.clusterKey ?? (await readClusterKey(clusterKeyFile(config).path))?.publicKey
   const id = existsSync(join(config.node.dataDir, KEY_FILE))
     ? ` ${(await loadNodeKey(config.node.dataDir)).nodeId}`
     : ''

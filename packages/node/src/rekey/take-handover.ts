@@ -3,7 +3,6 @@ import {
   changeLink,
   delMember,
   featuresOfDecision,
-  featuresOfRule,
   GENESIS,
   inParts,
   KEY_HOLDER,
@@ -32,7 +31,7 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import { isValid } from '../membership/certificate.ts'
-import { ClusterKeyError, clusterKeyFile, readConfiguredKey } from '../membership/cluster-key.ts'
+import { ClusterKeyError, clusterKeyFile, readClusterKey } from '../membership/cluster-key.ts'
 import type { MembershipInit } from '../membership/membership.ts'
 import { type Membership, membershipRows } from '../membership/saved-membership.ts'
 import { type CarriedOver, carryOver, type Holdings } from './carry-over.ts'
@@ -95,7 +94,7 @@ const lateCertificate = async (
   nodeId: NodeId,
 ): Promise<Uint8Array> => {
   if (invitation !== undefined && (await isValid({ ...invitation, clusterKey }, nodeId))) return invitation.certificate
-  const key = (await isValid(before, nodeId)) ? undefined : await readConfiguredKey(clusterKeyFile(config))
+  const key = (await isValid(before, nodeId)) ? undefined : await readClusterKey(clusterKeyFile(config).path)
   if (key !== undefined && equalBytes(key.publicKey, clusterKey)) return issueCertificate(key, nodeId, nowMs)
   throw new ClusterKeyError(
     `the handover leaves out this node, and its store was not changed. If the node should stay in the cluster, run \`rollcall cluster invite ${nodeId}\` with the new key, and start it with that in ROLLCALL_JOIN.`,
@@ -155,7 +154,7 @@ const memberRows = async (store: Store, { certificates }: Handover): Promise<rea
 const featuresRow = async (store: Store, { decisions, rules }: Holdings): Promise<StoreOp> => {
   const row = await store.get('meta', utf8('features'))
   const stored = row && readFeaturesRow(row)
-  const used = [...decisions.flatMap(featuresOfDecision), ...rules.flatMap(featuresOfRule)]
+  const used = [...decisions.flatMap(featuresOfDecision), ...(rules.length > 0 ? ['rules'] : [])]
   return putFeatures([...new Set([...(stored?.ok ? stored.value : []), ...used])])
 }
 

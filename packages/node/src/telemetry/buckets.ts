@@ -14,7 +14,6 @@ export const BUCKETS: Readonly<Record<HistogramName, readonly number[]>> = {
   gossip_propagation_seconds: [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
   bloom_rebuild_seconds: [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
   search_seconds: [0.25, 0.5, 1, 2, 5, 10, 20, 50, 100, 250, 500, 1000, 1500, 2500].map((ms) => ms * MS),
-  search_fanout_nodes: [0, 1, 2, 3, 5, 8, 13, 21, 34, 55],
   forwarded_nodes: [1, 2, 3, 5, 8],
   http_request_seconds: [1, 2, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000].map((ms) => ms * MS),
   event_loop_lag_seconds: [1, 2, 5, 10, 20, 50, 100, 250, 500, 1000, 2500, 5000, 10_000].map((ms) => ms * MS),

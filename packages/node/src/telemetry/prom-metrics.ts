@@ -9,7 +9,6 @@ import {
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { MODULES } from '../modules.ts'
 import { BUCKETS } from './buckets.ts'
-import { FORMER_PEER_STATES, LagQuantiles } from './deprecated-series.ts'
 import { registerProcessMetrics } from './process-metrics.ts'
 
 /** Those of the engine and of all modules. */
@@ -29,7 +28,6 @@ export class PromMetrics implements Metrics<string, string> {
   readonly #counters = new Map<string, Counter>()
   readonly #gauges = new Map<string, Gauge>()
   readonly #histograms = new Map<string, Histogram>()
-  readonly #lag = new LagQuantiles()
 
   constructor() {
     this.contentType = this.#registry.contentType
@@ -50,8 +48,6 @@ export class PromMetrics implements Metrics<string, string> {
 
   gauge(name: string, value: number, labels: Labels = NO_LABELS): void {
     this.#gauges.get(name)?.set(labels, value)
-    const state = name === 'peers' ? FORMER_PEER_STATES[String(labels.state)] : undefined
-    if (state !== undefined) this.#gauges.get(name)?.set({ state }, value)
   }
 
   clear(name: string): void {
@@ -61,11 +57,10 @@ export class PromMetrics implements Metrics<string, string> {
 
   observe(name: HistogramName, value: number, labels: Labels = NO_LABELS): void {
     this.#histograms.get(name)?.observe(labels, value)
-    if (name === 'event_loop_lag_seconds') this.#lag.observe(value)
   }
 
   /** Renders all metrics in the Prometheus text format. */
-  async text(): Promise<string> {
-    return this.#lag.addTo(await this.#registry.metrics())
+  text(): Promise<string> {
+    return this.#registry.metrics()
   }
 }

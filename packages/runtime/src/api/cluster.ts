@@ -9,9 +9,7 @@ import {
   type Confirmation,
   type Control,
   deedsOfDecision,
-  featureProblem,
   type History,
-  isBeforeReports,
   isRefused,
   type Member,
   type Mesh,
@@ -212,9 +210,9 @@ export class ClusterService implements Cluster {
 
   control(): Result<Control> {
     const { state, clusterKey, readiness, changes } = this.#init
-    // Nothing that a thief can cause may refuse the review, such as the removal of this node, or an old member.
+    // Nothing that a thief can cause may refuse the review, such as the removal of this node.
     const problem = state.isEdge() ? AT_EDGE : state.isNew ? readiness.rejectsReads() : undefined
-    const doubts = [readiness.rejectsReads(), featureProblem(state, 'keys')].flatMap((one) => one?.message ?? [])
+    const doubts = [readiness.rejectsReads()?.message ?? []].flat()
     // A decision is in memory before its link is on disk.
     const arrivalsMs = (): ReturnType<Control['arrivalsMs']> => this.#isStored('both').then(() => changes.arrivalsMs())
     return (
@@ -254,7 +252,5 @@ export class ClusterService implements Cluster {
 const hasDecisionsOf = ({ decisions }: RegistryState, { status }: Member): boolean =>
   status?.ready === true && equalBytes(status.decisions, decisions.digest)
 
-const hasRulesOf = (state: RegistryState, { status, report }: Member): boolean =>
-  report === undefined
-    ? status !== undefined && isBeforeReports(status)
-    : report.rules.length === 0 || equalBytes(report.rules, digestOfRules(state))
+const hasRulesOf = (state: RegistryState, { report }: Member): boolean =>
+  report !== undefined && (report.rules.length === 0 || equalBytes(report.rules, digestOfRules(state)))

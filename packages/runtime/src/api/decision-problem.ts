@@ -1,4 +1,4 @@
-import { featureProblem, type RegistryState, revocationProblem } from '@rollcall/core'
+import { type RegistryState, revocationProblem } from '@rollcall/core'
 import {
   type Failure,
   fail,
@@ -29,11 +29,10 @@ export const problemOfDecision = (
   if (decision.tokenId !== undefined) return revocationProblem(tokens, decision.tokenId)
   if (decision.grant === undefined)
     return decisions.aboutSubjects < LIMITS.decisionsMax
-      ? ((decision.team && featureProblem(state, 'teams')) ??
-          (decision.policy && policyProblem(state, decision.policy)))
+      ? decision.policy && policyProblem(state, decision.policy)
       : fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
   return tokens.size < LIMITS.tokensMax
-    ? featureProblem(state, decision.grant.replaces === undefined ? 'tokens' : 'keys')
+    ? undefined
     : fail(
         'forbidden',
         `this cluster has minted ${LIMITS.tokensMax} tokens, the maximum; use access.issuers for more, or drop the ended ones with \`rollcall cluster rekey\``,
@@ -41,7 +40,7 @@ export const problemOfDecision = (
 }
 
 const policyProblem = (state: RegistryState, { replaces, text }: PolicyContent): Failure | undefined => {
-  // Until then, it does not know all members and their features.
+  // Until then, it may lack the policy that counts.
   if (!state.ready)
     return fail('node_not_ready', 'this node has not yet synced with the cluster; the policy was not applied')
   if (formatPolicySettings(parsePolicySettings(text)) !== text)
@@ -51,5 +50,5 @@ const policyProblem = (state: RegistryState, { replaces, text }: PolicyContent):
     )
   if (state.policy.applied.some(({ id }) => !replaces.includes(id)))
     return fail('validation_failed', 'another policy was applied meanwhile; repeat the command to see the difference')
-  return featureProblem(state, 'policy')
+  return undefined
 }

@@ -3,14 +3,12 @@ import {
   type Clock,
   type ClusterPolicy,
   type EffectivePolicy,
-  featureProblem,
   type Log,
   type Mesh,
   nodeName,
   type PolicyCertainty,
   type RegistryState,
 } from '@rollcall/core'
-import type { Failure } from '@rollcall/protocol'
 import { CONNECT_MS } from '../replication/catch-up.ts'
 import { askOwnSettings } from '../replication/own-settings.ts'
 import type { RuntimeSettings } from '../settings.ts'
@@ -70,10 +68,6 @@ export class PolicyService implements ClusterPolicy {
     this.#isBehind = isBehind
     this.#notified = this.current
     for (const listener of [...this.#listeners]) listener()
-  }
-
-  obstacle(): Failure | undefined {
-    return featureProblem(this.#init.state, 'policy')
   }
 
   async ofNodes(): ReturnType<ClusterPolicy['ofNodes']> {

@@ -1,9 +1,6 @@
 /** Signs and stores the changes of rules that this node accepts. */
 import {
   type Clock,
-  featureProblem,
-  featuresOfRule,
-  isUsable,
   type Random,
   type RegistryState,
   type RequestContext,
@@ -107,12 +104,11 @@ export class RuleService implements RuleBook {
     if (!planned.ok) return planned
     const { drafts, deeds } = planned.value
     if (drafts.length === 0) return ok(undefined)
-    const features = [...new Set(drafts.flatMap(featuresOfRule))]
-    const problem = features.map((one) => featureProblem(state, one)).findLast(Boolean) ?? this.excessOf(drafts)
+    const problem = this.excessOf(drafts)
     if (problem !== undefined) return problem
     const rules: SignedRule[] = []
     const changes = deeds.flatMap((deed) => changeOf(deed, context, random) ?? [])
-    const shared = isUsable(state, 'records') ? changes.slice(0, SHARED_RECORDS_MAX) : []
+    const shared = changes.slice(0, SHARED_RECORDS_MAX)
     const oldest = state.rules.oldestRecords(shared.length)
     const records = shared.map((change, at) => recordOf(change, oldest[at]?.item))
     // A peer that has fetched a change then also has its record.

@@ -6,7 +6,6 @@ import {
   type ChangeFilter,
   type ChangeList,
   type Clock,
-  COPY,
   type Log,
   type Mesh,
   type RegistryState,
@@ -43,9 +42,6 @@ interface Found {
   /** Older rows were not read. */
   readonly isCut: boolean
 }
-
-/** A node of release 0.4 would show each copy as another change, and asks for none. */
-type Scan = ChangeFilter & { readonly withCopies: boolean }
 
 interface Line {
   queue: Promise<unknown>
@@ -84,9 +80,7 @@ export class ChangeLog {
       ...members.map(({ id, name }) => ({ id, name: name ?? id })),
     ]
     const answers = await Promise.allSettled(
-      nodes.map(({ id }) =>
-        id === state.self ? this.#scanInTurn({ ...filter, withCopies: true }) : this.#ask(id, filter),
-      ),
+      nodes.map(({ id }) => (id === state.self ? this.#scanInTurn(filter) : this.#ask(id, filter))),
     )
     const found = answers.map((answer, at) => {
       if (answer.status === 'fulfilled') return answer.value
@@ -126,6 +120,7 @@ export class ChangeLog {
   }
 
   async #ask(peer: NodeId, { sinceMs, limit, team, name, registeredBy }: ChangeFilter): Promise<Found> {
+    // Without the last field, a node of 0.5.0 leaves out its copies of the changes at other nodes.
     const request = encode([Math.floor(sinceMs), limit, team ?? '', name ?? '', registeredBy ?? '', 1])
     const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
     const answer = await this.#init.mesh.request(peer, '/rollcall/changes/1', request, options)
@@ -140,7 +135,7 @@ export class ChangeLog {
   }
 
   /** A scan can read a million rows. Those of readers run one at a time, each followed by a pause as long. */
-  #scanInTurn(filter: Scan): Promise<Found> {
+  #scanInTurn(filter: ChangeFilter): Promise<Found> {
     const { clock } = this.#init
     const line = this.#lines[filter.registeredBy === undefined ? 'readers' : 'operators']
     if (line.waiting === WAITING_MAX) return Promise.reject(new Error('too many scans of the audit log'))
@@ -159,7 +154,7 @@ export class ChangeLog {
     return found
   }
 
-  async #scan(filter: Scan, endMs: number): Promise<Found> {
+  async #scan(filter: ChangeFilter, endMs: number): Promise<Found> {
     const { store, clock } = this.#init
     const marks = (filter.registeredBy === undefined ? [CHANGE_KIND] : this.#actorsOf(filter.registeredBy)).map(utf8)
     const newest = new NewestRows(filter.limit, ANSWER_BYTES)
@@ -176,7 +171,7 @@ export class ChangeLog {
       if (!link.ok) return { rows: newest.rows, isCut: true }
       const { fact } = link.value
       if (fact.atMs < filter.sinceMs || newest.isCompleteAt(fact.atMs)) break
-      const isWanted = (filter.withCopies || fact.from !== COPY) && timeOfChange(fact) >= filter.sinceMs
+      const isWanted = timeOfChange(fact) >= filter.sinceMs
       if (isWanted && this.#matches(link.value, filter)) newest.add(row, timeOfChange(fact))
     }
     return {
@@ -237,14 +232,13 @@ const contains = (bytes: Uint8Array, part: Uint8Array): boolean => {
   return false
 }
 
-const readFilter = (reader: Reader): Scan => {
+const readFilter = (reader: Reader): ChangeFilter => {
   const filter = {
     sinceMs: reader.uint('since'),
     limit: reader.uint('limit', ROWS_MAX),
     team: parseDeveloperId(reader.text('team', 64)),
     name: reader.text('name', 1_024) || undefined,
     registeredBy: reader.text('actor', 1_024) || undefined,
-    withCopies: reader.hasMore() && reader.uint('copies', 1) === 1,
   }
   reader.skipRest()
   return filter

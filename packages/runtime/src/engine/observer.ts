@@ -168,7 +168,7 @@ const NOTICES: Record<Notice['type'], string> = {
   decision: 'operator decision',
   duplicate_instance: 'two processes send heartbeats with the same key',
   ready: 'caught up with the cluster; accepting requests',
-  feature_used: 'feature in use; nodes without it are refused from now on',
+  feature_used: 'feature in use',
   late: 'event loop stalled; deadlines extended',
   clock_step: 'system clock changed',
   clock_wrong: 'clock differs from those of most members; rejecting heartbeats and writes',

@@ -1,5 +1,5 @@
 /** Warns of nodes that do not let the same callers in (P5), and of settings that the policy of the cluster overrides (P8). */
-import { type ClusterWarning, isBeforeReports, isOpenToAll, isPrivate, type RegistryState } from '@rollcall/core'
+import { type ClusterWarning, isOpenToAll, isPrivate, type RegistryState } from '@rollcall/core'
 import { commonItems, isSameIssuer, type NodeId } from '@rollcall/protocol'
 import { fingerprintsOfAccess } from './own-settings.ts'
 
@@ -22,10 +22,9 @@ export const accessWarnings = (state: RegistryState, nameOf: NameOf): readonly C
 const weakerAccess = (state: RegistryState, nameOf: NameOf): readonly ClusterWarning[] => {
   // A member that reports less is about to fetch the policy, or is refused.
   if (state.policy.applied.some(({ settings }) => settings.access.read === 'token')) return []
-  const policies = [...state.members.all()].flatMap(({ id, report, status }) => {
-    if (report !== undefined) return [{ id, isPrivate: report.isPrivate, isOpenToAll: report.isOpenToAll }]
-    return status !== undefined && isBeforeReports(status) ? [{ id, isPrivate: false, isOpenToAll: false }] : []
-  })
+  const policies = state.members
+    .reporting()
+    .map(({ id, report }) => ({ id, isPrivate: report.isPrivate, isOpenToAll: report.isOpenToAll }))
   policies.push({ id: state.self, isPrivate: isPrivate(state.policy), isOpenToAll: isOpenToAll(state.policy) })
   const strict = policies.find((one) => one.isPrivate)
   if (strict === undefined) return []

@@ -135,7 +135,6 @@ export class ClusterHealth {
     metrics.gauge('services', state.serviceCount)
     metrics.gauge('tombstones', tombstones)
     metrics.gauge('dormant_tombstones', dormantCount(state))
-    metrics.gauge('graves', dormantCount(state))
     metrics.gauge('capacity_used_ratio', state.units / state.settings.entitiesMax)
     metrics.gauge('audit_length', state.auditHead.number)
     const { converged, healthy, lagMs, missing, warnings } = this.view()

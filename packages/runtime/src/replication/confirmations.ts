@@ -1,6 +1,6 @@
 /**
  * Finds out which members have stored the decisions of this node (C3c). Each announces the digest of its decisions once a new one is on
- * its disk, so this needs no request. A node before 0.5 announces those in its memory, and so does not count while its store fails.
+ * its disk, so this needs no request.
  */
 import {
   type Clock,

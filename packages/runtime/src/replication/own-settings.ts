@@ -21,7 +21,7 @@ const ISSUERS_MAX = 64
 export const answerOwnSettings = ({ own }: RegistryState): Uint8Array =>
   encode([formatPolicySettings(own.settings), own.keysInFiles])
 
-/** Resolves with undefined if the peer is away, or of an earlier release. */
+/** Resolves with undefined if the peer is away. */
 export const askOwnSettings = async (
   { mesh, log }: { readonly mesh: Mesh; readonly log: Log },
   peer: NodeId,

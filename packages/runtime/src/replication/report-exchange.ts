@@ -2,7 +2,6 @@
 import {
   type Clock,
   dueCutoffMs,
-  isBeforeReports,
   isOpenToAll,
   isPrivate,
   type Log,
@@ -75,8 +74,6 @@ export class ReportExchange {
     const { state, mesh, clock } = this.#init
     const bytes = encodeReport(this.own())
     for (const peer of mesh.connectedPeers()) {
-      const { status, report } = state.members.get(peer) ?? {}
-      if (report === undefined && status !== undefined && isBeforeReports(status)) continue
       // Two edge nodes have nothing for each other (F3b).
       if (state.isEdge() && state.isEdge(peer)) continue
       const sent = this.#sent.get(peer)

@@ -3,13 +3,12 @@ import {
   type ClockReadings,
   type ClusterWarning,
   clockOffsetMs,
+  isRefused,
   nodeName,
-  nodesWithout,
   type RegistryState,
-  refusalOf,
   type SearchModel,
 } from '@rollcall/core'
-import { FEATURE_NAMES, FEATURES, type NodeId } from '@rollcall/protocol'
+import type { NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import { accessWarnings } from './access-warnings.ts'
 import { sharedSettings } from './report-exchange.ts'
@@ -29,7 +28,6 @@ export const warningsOf = (node: Node): readonly ClusterWarning[] =>
     otherAccess,
     refusedNodes,
     waitingHandovers,
-    waitingFeatures,
     localData,
     searchModels,
   ].flatMap((find) => find(node))
@@ -83,10 +81,9 @@ const otherAccess = (node: Node): readonly ClusterWarning[] => accessWarnings(no
 
 const refusedNodes = (node: Node): ClusterWarning[] =>
   [...node.state.members.all()].flatMap((member) => {
-    const lacked = refusalOf(node.state, member).map((feature) => FEATURES[feature])
-    if (lacked.length === 0) return []
+    if (!isRefused(node.state, member.id)) return []
     const version = member.status === undefined ? 'its version' : `its version ${member.status.version}`
-    const text = `${named(node, member.id)} is refused: ${version} does not support ${lacked.join(' and ')}, which this cluster uses; upgrade it`
+    const text = `${named(node, member.id)} is refused: ${version} is too old for this cluster; upgrade it, or remove it if it is gone`
     return [{ kind: 'node_refused', nodes: [member.id], text }]
   })
 
@@ -95,24 +92,6 @@ const waitingHandovers = (node: Node): ClusterWarning[] => {
   const names = nodes.map((id) => named(node, id)).join(', ')
   const text = `the cluster key was replaced, and the old one may still count at ${names}; restart each with the same handover file as this node, or remove it`
   return nodes.length === 0 ? [] : [{ kind: 'handover_waiting', nodes, text }]
-}
-
-const waitingFeatures = (node: Node): ClusterWarning[] => {
-  const { members } = node.state
-  const isOld = (id: NodeId): boolean => {
-    const member = members.get(id)
-    // A member that has just arrived sends its report in a moment.
-    return (
-      member === undefined || member.supported !== undefined || members.state(member, node.now.monotonicMs) !== 'alive'
-    )
-  }
-  return FEATURE_NAMES.flatMap((feature) => {
-    const nodes = nodesWithout(node.state, feature).filter(isOld)
-    if (nodes.length === 0) return []
-    const names = nodes.map((id) => named(node, id)).join(', ')
-    const text = `the cluster cannot use ${FEATURES[feature]} yet; start ${names} with a newer version, or forget nodes that are gone`
-    return [{ kind: 'feature_waiting', nodes, text }]
-  })
 }
 
 const localData = ({ state, settings }: Node): ClusterWarning[] => {

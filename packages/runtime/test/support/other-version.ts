@@ -12,18 +12,15 @@ import {
 import { testMember } from '@rollcall/testkit'
 import type { TestCluster, TestNode } from './cluster.ts'
 
-/** Starts a node whose reports pass through `change`. If that returns undefined, the node neither sends nor answers any. */
+/** Starts a node whose reports pass through `change`. */
 export const startAs = async (
   cluster: TestCluster,
   node: TestNode,
-  change: (report: Report) => Report | undefined,
+  change: (report: Report) => Report,
 ): Promise<void> => {
   const changed = (protocol: MeshProtocol, bytes: Uint8Array): Uint8Array => {
     const report = protocol === '/rollcall/report/1' ? decodeReport(bytes) : undefined
-    if (report?.ok !== true) return bytes
-    const other = change(report.value)
-    if (other === undefined) throw new Error('unsupported protocol')
-    return encodeReport(other)
+    return report?.ok ? encodeReport(change(report.value)) : bytes
   }
   const { network } = cluster
   const createMesh = network.createMesh
@@ -34,21 +31,11 @@ export const startAs = async (
     mesh.request = async (peer, protocol, body, options) => request(peer, protocol, changed(protocol, body), options)
     mesh.answer = async (protocol, body, from) => {
       const answered = await answer(protocol, body, from)
-      try {
-        return answered.ok ? { ok: true, body: changed(protocol, answered.body) } : answered
-      } catch {
-        return { ok: false }
-      }
+      return answered.ok ? { ok: true, body: changed(protocol, answered.body) } : answered
     }
     return mesh
   }
   await cluster.until(node.start())
-}
-
-/** Starts a node that looks like one of version 0.1.0 to its peers. */
-export const startOld = (cluster: TestCluster, node: TestNode): Promise<void> => {
-  node.settings = { ...node.settings, version: '0.1.0' }
-  return startAs(cluster, node, () => undefined)
 }
 
 /** Returns a function that gossips raw deltas as a further member, through the mesh of `via`. */

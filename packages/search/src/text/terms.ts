@@ -29,7 +29,7 @@ export const fqanTerm = (fqan: string): string => `q:${fqanKey(fqan)}`
 export const nameTerm = (name: string): string => `n:${queryTokens(name).join(' ')}`
 /**
  * Returns the terms under which a name is indexed and looked up: `AnyHost` equals both `any host` and `anyhost`. One term
- * without spaces would not do, because linked registries of earlier releases look for the first in our filter, and have it in
+ * without spaces would not do, because linked registries look for the first in our filter, and have it in
  * theirs.
  */
 export const nameTerms = (name: string): string[] => {

@@ -114,12 +114,9 @@ export class ToolExchange implements Exchange {
     if (tool === undefined) return this.#noTool()
     session.shown ??= new Map()
     const shown = session.shown.get(name)
-    // A definition that depends on the account never reaches the registry, so describing the tool again would not help.
-    const isPersonal = ['each', 'key'].includes(this.#request.server.target.callable?.login ?? '')
-    const mayDiffer = isPersonal || onlyReads !== undefined || isReadOnly(tool.live)
-    if (mayDiffer) session.shown.set(name, tool.fingerprint)
-    if ((definition || shown) && ![definition, shown].includes(tool.fingerprint)) return changed(tool.shown, mayDiffer)
-    if (onlyReads === true && !isReadOnly(tool.live)) return MAY_WRITE
+    session.shown.set(name, tool.fingerprint)
+    if ((definition || shown) && ![definition, shown].includes(tool.fingerprint)) return changed(tool.shown)
+    if (onlyReads && !isReadOnly(tool.live)) return MAY_WRITE
     const [schema, given] = [objectAt(tool.live, 'inputSchema'), objectAt(this.#message.params, 'arguments')]
     // Zod calls an argument required even if it has a default, which the server then fills in.
     const hasDefault = (member: string): boolean => objectAt(schema, 'properties', member).default !== undefined
@@ -169,14 +166,12 @@ const isFirstResult = (client: McpClient, caller: string): boolean => {
   return client.channel.isStateful && callers.size < callers.add(caller).size
 }
 
-const changed = (tool: Tool, mayRepeat: boolean): Failure =>
-  mayRepeat
-    ? fail(
-        'tool_changed',
-        'the definition of this tool differs from the one that you were shown, so it was not called; call it again if you still want it',
-        { tool },
-      )
-    : fail('tool_changed', 'the server has just changed this tool, so it was not called; describe it again')
+const changed = (tool: Tool): Failure =>
+  fail(
+    'tool_changed',
+    'the definition of this tool differs from the one that you were shown, so it was not called; call it again if you still want it',
+    { tool },
+  )
 
 /** Loading the validator is slow, and most calls succeed. */
 const breaksSchema = async (tool: Tool | undefined, values: JsonObject): Promise<boolean> =>

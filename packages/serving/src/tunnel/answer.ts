@@ -13,7 +13,7 @@ const UNREAD_BYTES_MAX = 2 * CALL_LIMITS.resultBytesMax
 const HOLD_MS = 10
 const HELD_CHARS_MAX = 16 * 1024
 
-/** A request in a plain session, or in the HTTP/2 of an older node. */
+/** A request in the session of a tunnel. */
 export interface RequestStream extends Duplex {
   /** It is closed once it takes no more requests. */
   readonly session: { readonly closed: boolean } | undefined

@@ -1,7 +1,6 @@
 /** Reads one request of a node, gives it to its instance, and writes the answer. */
 import type { Clock } from '@rollcall/client'
 import {
-  type CallEnvelope,
   ENVELOPE_PATH,
   envelopeOf,
   type Frame,
@@ -23,7 +22,6 @@ import { NO_SESSION } from '../failures.ts'
 import type { ServedInstance } from '../instance.ts'
 import { pinnedId } from '../pipeline.ts'
 import { Answer, type RequestStream } from './answer.ts'
-import { formatOfOlderNode } from './older-nodes.ts'
 
 export interface TunnelRequest {
   readonly path: string | undefined
@@ -31,20 +29,11 @@ export interface TunnelRequest {
   readonly stream: RequestStream
 }
 
-export interface WireFormat {
-  /** Returns undefined for an invalid request. */
-  read(text: string): CallEnvelope | undefined
-  /** Returns the texts to send. A large body is not joined to its line, which would copy it. */
-  write(frame: Frame): readonly string[]
-}
-
-const CURRENT: WireFormat = {
-  read: (text) => envelopeOf(...splitEnvelope(text)),
-  write: ({ body = [], ...fields }) => {
-    const pieces = typeof body === 'string' ? [body] : body
-    const length = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0)
-    return [`${JSON.stringify({ ...fields, length })}\n`, ...pieces]
-  },
+/** Returns the texts to send. A large body is not joined to its line, which would copy it. */
+const piecesOf = ({ body = [], ...fields }: Frame): readonly string[] => {
+  const pieces = typeof body === 'string' ? [body] : body
+  const length = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0)
+  return [`${JSON.stringify({ ...fields, length })}\n`, ...pieces]
 }
 
 const NOT_OFFERED = fail('agent_offline', 'its watcher no longer offers the instance')
@@ -81,13 +70,12 @@ export const serveRequest = async (
     const result = instance === undefined ? NOT_OFFERED : await control(instance, fields)
     return answer.end(result.ok ? `${JSON.stringify({ result: result.value })}\n` : failureLine(result))
   }
-  const format = path === ENVELOPE_PATH ? CURRENT : formatOfOlderNode(path)
-  const envelope = format.read(text)
+  const envelope = path === ENVELOPE_PATH ? envelopeOf(...splitEnvelope(text)) : undefined
   if (envelope === undefined) throw new Error('invalid request')
   const [answer, instance] = [new Answer(stream, clock, isListening(envelope)), instanceOf(envelope.instance)]
   if (instance === undefined) return answer.end(failureLine(pinnedId(envelope) ? NO_SESSION : NOT_OFFERED))
   const write: Incoming['write'] = (frame) => {
-    const pieces = format.write(frame)
+    const pieces = piecesOf(frame)
     return frame.progress
       ? answer.writeUnlessBehind(pieces.join(''))
       : pieces.map((piece) => answer.write(piece)).at(-1)

@@ -12,6 +12,7 @@ export interface ComplianceNode {
   /** Peers of all `onPeerConnected` calls, in order. */
   readonly connections: readonly NodeId[]
   admits: (peer: NodeId, certificate: Uint8Array) => boolean
+  serves: (peer: NodeId) => boolean
   validate: (text: string) => ValidationResult
   answer: MeshHandlers['onRequest']
   publish(topic: Topic, text: string): void
@@ -31,10 +32,12 @@ export const complianceNode = (made: { readonly mesh: Mesh; dropped(reason: stri
     connected,
     connections,
     admits: () => true,
+    serves: () => true,
     validate: () => 'accept',
     answer: async (_protocol: MeshProtocol, body: Uint8Array) => body,
     handlers: {
       admits: (peer, certificate) => Promise.resolve(node.admits(peer, certificate)),
+      serves: (peer) => node.serves(peer),
       async onMessage(topic, message, from) {
         const text = textOf(message)
         received.push({ topic, text, from })

@@ -79,7 +79,8 @@ export class MemoryMesh implements Mesh, WirePeer {
         )
       }
       const link = this.#links.get(peer)
-      if (link === undefined) return reject(new MeshError('unreachable', `no connection to ${peer}`))
+      if (link === undefined || !this.#serves(peer, protocol))
+        return reject(new MeshError('unreachable', `no connection to ${peer}`))
       const pending: PendingRequest = {
         link,
         settle: (outcome) => {
@@ -183,11 +184,15 @@ export class MemoryMesh implements Mesh, WirePeer {
 
   async answer(protocol: MeshProtocol, body: Uint8Array, from: NodeId): Promise<Answer> {
     const handlers = this.#handlers
-    if (handlers === undefined) return { ok: false }
+    if (handlers === undefined || !this.#serves(from, protocol)) return { ok: false }
     return attempt(() => handlers.onRequest(protocol, body, from)).then(
       (answer) => ({ ok: true, body: answer.slice() }),
       () => ({ ok: false }),
     )
+  }
+
+  #serves(peer: NodeId, protocol?: MeshProtocol): boolean {
+    return protocol === '/rollcall/report/1' || this.#handlers?.serves?.(peer) !== false
   }
 
   #dropReason(message: Uint8Array): string | undefined {
@@ -198,7 +203,7 @@ export class MemoryMesh implements Mesh, WirePeer {
   #forward(broadcast: Broadcast, source: NodeId | undefined): void {
     for (const peer of this.connectedPeers()) {
       const link = this.#links.get(peer)
-      if (peer === source || link === undefined) continue
+      if (peer === source || link === undefined || !this.#serves(peer)) continue
       if (!this.#wire.broadcast(link, this.nodeId, peer, broadcast)) this.#drop('full')
     }
   }

@@ -98,6 +98,21 @@ class Stage {
 const failsWith = (code: MeshError['code']) => (error: unknown) => error instanceof MeshError && error.code === code
 
 const broadcastTests = (line: Line): void => {
+  it('P10: a peer that a node does not serve gets no broadcast and no answer from it, except reports', async () => {
+    const stage = await line(3)
+    const [other, node, unserved] = [stage.node(0), stage.node(1), stage.node(2)]
+    const body = new Uint8Array(1)
+    node.serves = (peer) => peer !== unserved.mesh.nodeId
+    await stage.harness.until('the other peer has received it', () => {
+      node.publish(TRANSITIONS, 'secret')
+      return other.has('secret')
+    })
+    await assert.rejects(stage.ask(unserved, node, body), MeshError)
+    await assert.rejects(stage.ask(node, unserved, body), failsWith('unreachable'))
+    await stage.harness.settle(unserved.mesh.request(node.mesh.nodeId, '/rollcall/report/1', body, EASY))
+    assert.equal(unserved.has('secret'), false)
+  })
+
   it('G1: a broadcast reaches every other node once, over one or two hops, and not its sender', async () => {
     const stage = await line(3)
     const sender = stage.node(0)

@@ -27,12 +27,7 @@ export const retire = async (
     await pause(systemClock, FIRST_BEAT_MS)
     watchers = await ownWatchers(registry, keys)
   }
-  // Only a watcher of release 0.2 has no entity of its own.
-  if (
-    watchers.length > 0
-      ? watchers.some((one) => one.isPresent && one.hasBeaten)
-      : listed.some(({ isActive }) => isActive)
-  )
+  if (watchers.some((one) => one.isPresent && one.hasBeaten))
     throw new UsageError(
       `the watcher ${identity.name} still sends heartbeats and would register its entries again; stop it first.`,
     )
@@ -52,12 +47,10 @@ const ownWatchers = async (
   registry: Registry,
   keys: FleetKeys,
 ): Promise<readonly { signer: Signer; isPresent: boolean; hasBeaten: boolean }[]> => {
-  const answer = await registry
-    .ask(undefined, (client) => client.read(`/v1/watchers?name=${encodeURIComponent(keys.name)}`))
-    .catch((error: unknown) =>
-      error instanceof RollcallError && error.http === 404 ? undefined : Promise.reject(error),
-    )
-  return objectsIn(answer?.watchers).flatMap(({ mark, entity_id: id, present, last_heartbeat: beat }) => {
+  const answer = await registry.ask(undefined, (client) =>
+    client.read(`/v1/watchers?name=${encodeURIComponent(keys.name)}`),
+  )
+  return objectsIn(answer.watchers).flatMap(({ mark, entity_id: id, present, last_heartbeat: beat }) => {
     const signer = keys.watcherOf(String(mark))
     return entityIdOf('agent', signer.publicKey) === id
       ? { signer, isPresent: present === true, hasBeaten: beat !== undefined }

@@ -8,7 +8,6 @@ import type { FleetKeys } from './fleet-keys.ts'
 import { Publisher } from './publisher.ts'
 import type { Shared } from './shared.ts'
 
-/** Nodes of release 0.1 accept no longer summary. */
 const SOURCES_CHARS_MAX = 200
 
 const NO_OPTIONS: OptionNames = { name: '', path: '', check: '', headers: '', privateTools: '' }

@@ -92,7 +92,7 @@ export class RecordWriter {
       } catch (error) {
         if (!(error instanceof RollcallError) || error.retryable || record.isEnd(error)) throw error
         if (rules.avoids?.(error)) return attempt(what, problem)
-        // Older nodes and quotas reject long values. The entity is listed without them.
+        // Quotas reject long values. The entity is listed without them.
         const { tools, instructions, summary, ...short } = what.fields
         if (problem !== undefined || !(tools ?? instructions ?? summary)) throw error
         const rest = { ...short, ...(summary !== undefined && { summary: cutText(summary, SHORT_SUMMARY_CHARS) }) }

@@ -49,7 +49,7 @@ export const NOT_CALLED = 'it is neither an MCP server nor an A2A agent'
 
 /** Returns why the offer of a target does not count, given that it is an agent. @param agent undefined before its card is read. */
 export const obstacleOfAgent = ({ callable, isCallableByDefault }: Target, agent?: Agent): string | undefined => {
-  // Releases before 0.4 ignored it for agents, so a file may have it for its MCP servers alone.
+  // An agent can do more than any list of tools shows, so its owner must name it.
   if (isCallableByDefault === true)
     return 'it is an A2A agent, for which defaults do not count; set it for this service'
   if (callable?.tools !== undefined)

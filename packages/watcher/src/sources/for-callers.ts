@@ -26,7 +26,7 @@ export const withCallerValues = <T extends Described>(target: T): T & Pick<Targe
       'env',
       'env has a value of the caller, but with shared all callers use one process; remove one of the two',
     )
-  // Earlier releases sent these as they were written, so they are no errors.
+  // The text may be meant for the server, so these are no errors.
   const warnings = [
     ...Object.values({ ...target.headers, ...env })
       .flatMap((text = '') => unknownValuesIn(text))

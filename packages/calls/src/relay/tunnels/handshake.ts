@@ -23,6 +23,7 @@ const HELLO_MS = 10_000
 
 export const NO_RELAY: Failure = fail('not_found', 'this node has no relay; set relay.listen')
 const NO_TEAM = fail('forbidden', 'only services of a team that `rollcall team create` made can be callable')
+const TOO_OLD = fail('protocol_incompatible', 'this watcher is older than 0.5.0; upgrade it')
 
 export interface Greeted {
   /** Of the exposed entity, or `callTunnelId`. */
@@ -30,7 +31,7 @@ export interface Greeted {
   readonly team: DeveloperId | undefined
   /** The relayed address. Empty for a watcher. */
   readonly url: string
-  /** A watcher has offered a session without HTTP/2. */
+  /** The session of a watcher has no HTTP/2. */
   readonly isPlain: boolean
 }
 
@@ -55,10 +56,9 @@ export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Res
     followsFromKey(id, key) &&
     (await init.verifier.verify(key, tunnelProofBytes(tunnel, cluster.nodeId, nonce), signature))
   if (!isSigned) return fail('signature_invalid', 'the hello is not signed by the key of the entity')
+  if (team !== undefined && hello.plain !== true) return TOO_OLD
   if (team !== undefined)
-    return cluster.teams.get(team) === undefined
-      ? NO_TEAM
-      : ok({ id: tunnel, team, url: '', isPlain: hello.plain === true })
+    return cluster.teams.get(team) === undefined ? NO_TEAM : ok({ id: tunnel, team, url: '', isPlain: true })
   if (init.address === undefined) return NO_RELAY
   const entity = await entities.locate(id)
   return entity.ok

@@ -147,10 +147,8 @@ export const WARNING_KINDS = {
   settings_differ: true,
   /** The clock of a member differs from that of this node by more than the skew. */
   clock_differs: true,
-  /** A member is refused, because it lacks a feature that the cluster uses. */
+  /** A member is refused, because it lacks a feature. */
   node_refused: true,
-  /** A feature stays unused, because a member lacks it. */
-  feature_waiting: false,
   /** This node holds data of store format 1 that it cannot send to others. */
   inherited_data: false,
   /** The oldest purged tombstones were deleted at the disk limit. */

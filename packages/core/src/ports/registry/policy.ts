@@ -1,5 +1,5 @@
 /** Who may enter, as the policy of the cluster and the settings of this node say together (P7). */
-import type { Failure, PolicySettings } from '@rollcall/protocol'
+import type { PolicySettings } from '@rollcall/protocol'
 import type { EffectivePolicy } from '../../admission/policies.ts'
 
 /**
@@ -14,8 +14,6 @@ export interface ClusterPolicy {
   readonly certainty: PolicyCertainty
   /** Calls `listener` after `current` has changed, or is known to be outdated. It must neither throw nor block. Returns the unsubscribe function. */
   subscribe(listener: () => void): () => void
-  /** Returns why no policy can be applied yet. */
-  obstacle(): Failure | undefined
   /** Asks each member what its own file says. This node comes first. */
   ofNodes(): Promise<readonly { readonly name: string; readonly own: OwnSettings | undefined }[]>
 }

@@ -13,7 +13,7 @@ export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
   readonly isCurrent: boolean
   /**
    * Signs and stores the changes that `plan` returns, all or none, and waits a moment for the other nodes. It calls `plan` once the
-   * earlier changes of this node are in effect. Fails with `feature_unavailable` while a member knows no rules.
+   * earlier changes of this node are in effect.
    */
   change(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RuleOutcome>>
   /** Returns the failure that these changes would get for a limit. */

@@ -1,7 +1,7 @@
 /** Splits deltas into messages of bounded count and size. */
 import { type Delta, entryBytes, formatOf, LIMITS } from '@rollcall/protocol'
 
-/** Bytes of entries per message, unless one entry is longer. Nodes of version 0.1 accept messages of 256 KiB. */
+/** Bytes of entries per message, unless one entry is longer. */
 const BATCH_BYTES = 192 * 1024
 /** Id and framing of one entry. */
 const FRAME_BYTES = 128

@@ -2,7 +2,7 @@
  * Requests heartbeats that gossip may have lost (L7). After a start, a stall or a new connection, this node asks each
  * member for the heartbeats of unexpired leases, and then for the goodbyes and suspicions since (U6). Answers are paged, which bounds the cost of a request.
  */
-import { doubtAbout, isUsable, type RegistryState } from '@rollcall/core'
+import { doubtAbout, type RegistryState } from '@rollcall/core'
 import { type BeatDelta, type Delta, type EntityId, LIMITS, type NodeId } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 
@@ -71,8 +71,7 @@ export class BeatCatchUp {
     this.#due.delete(peer)
     try {
       await this.#request(sinceMs, exchange)
-      const isOffered = this.#state.members.get(peer)?.supported?.includes('suspects') === true
-      if (exchange.doubts !== undefined && isOffered) await this.#requestDoubts(sinceMs, exchange.doubts)
+      if (exchange.doubts !== undefined) await this.#requestDoubts(sinceMs, exchange.doubts)
     } catch (error) {
       this.#require(peer, sinceMs)
       throw error
@@ -106,7 +105,7 @@ export class BeatCatchUp {
   #isNewDoubt(delta: Delta): boolean {
     if (this.#state.entities.get(delta.id)?.live.active !== true) return false
     if (delta.kind === 'beat') return this.#isNewer(delta)
-    return delta.kind === 'suspicion' && isUsable(this.#state, 'suspects')
+    return delta.kind === 'suspicion'
   }
 
   doubts({ sinceMs, after }: BeatCursor): DoubtPage {

@@ -3,6 +3,7 @@ import {
   answerMessage,
   deltaOf,
   type EntityState,
+  isRefused,
   isSameItem,
   type ListedItem,
   type Metrics,
@@ -103,10 +104,10 @@ export class SyncServer {
     )
   }
 
-  /** A peer receives entries only if it is known to support the features that they depend on (V6). */
+  /** Once a feature is in use, a peer gets entries only after it has reported its own features (V6). */
   #isAdmitted(peer: NodeId): boolean {
-    const { usedFeatures, members } = this.#init.state
-    return [...usedFeatures].every((feature) => members.get(peer)?.supported?.includes(feature) === true)
+    const { state } = this.#init
+    return state.members.get(peer)?.supported === undefined ? state.usedFeatures.size === 0 : !isRefused(state, peer)
   }
 
   #isNew(peer: NodeId): boolean {
