@@ -14,7 +14,7 @@ from urllib.error import HTTPError
 from urllib.parse import quote, urlencode
 from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
-from .contents import CONTENTS_MEDIA_TYPE, ignored_fields, same_value, split_contents
+from .contents import CONTENTS_MEDIA_TYPE, same_value, split_contents
 from .errors import RollcallError, error_of_response
 from .heartbeats import Heartbeats
 from .kept_record import KeptRecord
@@ -200,25 +200,18 @@ class Client:
         if proof is not None:
             body["service_proof"] = proof
         try:
-            entity = self._write("POST", "/v1/entities", "register", body, admin_token)
+            return self._write("POST", "/v1/entities", "register", body, admin_token)
         except RollcallError as error:
             if self._provide is None or not self._provide(error, self._nodes.current):
                 raise
-            entity = self._write("POST", "/v1/entities", "register", body, admin_token)
-        if proof is not None and "service_id" not in entity:
-            # The node ignored the proof. The agent would hold the name of the service without belonging to it.
-            self.deregister()
-            raise RollcallError("protocol_incompatible", "the node knows no services; upgrade it")
-        return entity
+            return self._write("POST", "/v1/entities", "register", body, admin_token)
 
     def _update(self, fields: Mapping[str, Any]) -> Entity:
         entity_id = self._require_key().agent_id
         return self._write("PUT", _path(entity_id), "update", {**fields, "entity_id": entity_id})
 
     def _get_with_times(self) -> Entity:
-        # Nodes of earlier releases warn of `field_times`, about which the user can do nothing.
-        path = _path(self._require_key().agent_id) + "?federated=false&field_times=true"
-        return self._request("GET", path, logs_warnings=False)
+        return self._request("GET", _path(self._require_key().agent_id) + "?federated=false&field_times=true")
 
     def _at(self, url: str) -> Client:
         """Returns a client that asks only this node."""
@@ -250,10 +243,7 @@ class Client:
             signature = key.sign(f"rollcall/{operation}/1", payload)
             return json.dumps({"payload": payload, "signature": signature, **beside}).encode()
 
-        entity = self._request(method, path, signed, admin_token, has_contents=bool(contents))
-        if ignored := ignored_fields(entity, body):
-            log.warning("the node ignored %s; upgrade it to version 0.2", ", ".join(ignored))
-        return entity
+        return self._request(method, path, signed, admin_token, has_contents=bool(contents))
 
     def _request(
         self,
@@ -262,7 +252,6 @@ class Client:
         body: Callable[[], bytes] = lambda: b"",
         admin_token: str | None = None,
         has_contents: bool = False,
-        logs_warnings: bool = True,
     ) -> Entity:
         """Tries each node once, until one answers or rejects the request for good."""
         failures: list[RollcallError] = []
@@ -274,14 +263,9 @@ class Client:
             headers["X-Rollcall-Key-Proof"] = f"{self._key.public_key} {now} {self._key.sign('rollcall/key-proof/1', now)}"
         for url in self._nodes.in_order():
             try:
-                # Such a node would store the hash and drop the content, and no later node could accept that record.
-                if has_contents and _is_first_release(url):
-                    message = f"{url} runs version 0.1, which keeps no tools or long texts; upgrade the node"
-                    failures.append(RollcallError("protocol_incompatible", message))
-                    continue
                 answer = _exchange(method, url + path, body(), headers, has_contents)
                 self._nodes.current = url
-                for warning in answer.get("warnings", ()) if logs_warnings else ():
+                for warning in answer.get("warnings", ()):
                     log.warning("%s", warning)
                 return answer
             except RollcallError as error:
@@ -302,16 +286,6 @@ class Client:
         if self._key is None:
             raise ValueError("this request needs a key: Client(registries, key)")
         return self._key
-
-
-def _is_first_release(url: str) -> bool:
-    try:
-        return str(_exchange("GET", url + "/v1/info", b"", {}).get("version")).startswith("0.1.")
-    except RollcallError as error:
-        # Only later releases can be private.
-        if error.code == "unauthenticated":
-            return False
-        raise
 
 
 def _exchange(method: str, url: str, body: bytes, credentials: Mapping[str, str], has_contents: bool = False) -> Entity:

@@ -11,12 +11,8 @@ from .errors import RollcallError
 
 CONTENTS_MEDIA_TYPE = "application/vnd.rollcall.contents+json"
 LONG_FIELDS = ("tags", "summary", "tools", "instructions", "server_json")
-#: Fields that nodes of version 0.1 ignore without a word.
-LATER_FIELDS = ("instructions", "server_json", "transport", "observed_by", "relay_allow")
 INLINE_BYTES_MAX = 2048
 CONTENT_BYTES_MAX = 1024 * 1024
-#: Every node accepts this many tags, and characters of a summary, in the signed text.
-FIRST_LIMITS = {"tags": 20, "summary": 200}
 
 
 def split_contents(fields: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
@@ -25,7 +21,7 @@ def split_contents(fields: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
     contents = []
     for field in LONG_FIELDS:
         value = fields.get(field)
-        if not value or (isinstance(value, (str, list, tuple)) and len(value) <= FIRST_LIMITS.get(field, 0)):
+        if not value:
             continue
         # The payload escapes all but ASCII. Instances share their tools, however few.
         if field != "tools" and len(json.dumps(value)) <= INLINE_BYTES_MAX:
@@ -58,10 +54,3 @@ def same_tools(known: Any, wanted: Any) -> bool:
         return sorted(json.dumps(tool, sort_keys=True) for tool in json.loads(json.dumps(tools or []), parse_int=float))
 
     return normal(known) == normal(wanted)
-
-
-def ignored_fields(entity: Mapping[str, Any], written: Mapping[str, Any]) -> list[str]:
-    """Returns the fields that were just written, but that the entity lacks."""
-    # A node that knows a field says itself why it ignored a value.
-    explained = {str(warning).partition(" ")[0] for warning in entity.get("warnings", ())}
-    return [field for field in LATER_FIELDS if written.get(field) and field not in entity and field not in explained]

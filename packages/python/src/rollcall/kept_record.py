@@ -124,8 +124,7 @@ class KeptRecord:
         written_ms = self._written_ms.get(field)
         if written_ms is None:
             return True
-        # Nodes of earlier releases tell only the time of the whole record.
-        updated_ms = time_ms(held["field_times"].get(field) if "field_times" in held else held.get("updated_at"))
+        updated_ms = time_ms(held["field_times"].get(field))
         # A node may show a registered value in another spelling.
         if (updated_ms or -1) >= written_ms or time_ms(held.get("registered_at")) == written_ms:
             return False
