@@ -1,7 +1,5 @@
 """Tools and long texts, which a request carries beside the signed text. That text names them by their hashes."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping

@@ -1,20 +1,18 @@
 """Repairs the record of a running program, and tells its end from trouble at the registry (SPEC.md, M9 and O9)."""
 
-from __future__ import annotations
-
 import copy
 import threading
 import time
 from collections.abc import Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .contents import same_value
 from .errors import RollcallError
 from .key_evidence import KeyEvidence
 
-if TYPE_CHECKING:
-    from .client import Client, Entity
+# The client imports this module.
+lazy from .client import Client, Entity
 
 #: Refusals that every node would repeat.
 ABOUT_FIELDS = frozenset({"validation_failed", "payload_too_large", "quota_exceeded", "conflict_duplicate_name"})
@@ -142,7 +140,6 @@ class KeptRecord:
 def time_ms(text: object) -> int | None:
     """Parses an ISO 8601 time in an answer."""
     try:
-        # Python 3.10 does not know the letter.
-        return round(datetime.fromisoformat(str(text).replace("Z", "+00:00")).timestamp() * 1000)
+        return round(datetime.fromisoformat(str(text)).timestamp() * 1000)
     except ValueError:
         return None

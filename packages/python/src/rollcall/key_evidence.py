@@ -1,7 +1,5 @@
 """Decides from signed operations of the owner whether the key of an instance has ended (SPEC.md, O8 and O9)."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Mapping
@@ -62,5 +60,5 @@ class KeyEvidence:
             ends = [key.get("until") for key in keys if key["public_key"] == self._proof["public_key"]]
             until_ms = max((math.inf if end is None else float(end) for end in ends), default=None)
             return _Evidence(float(payload["issued_at"]), until_ms)
-        except (AttributeError, KeyError, TypeError, ValueError):
+        except AttributeError, KeyError, TypeError, ValueError:
             return None

@@ -1,7 +1,5 @@
 """Checks an MCP server of any generation and transport. Reads a bounded amount, and opens no session if it can."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator
@@ -179,7 +177,7 @@ def _verdict(data: bytes, proof: str | None) -> bool | None:
             return proof in message["result"]
         error = message["error"]
         return error["code"] == UNSUPPORTED_VERSION and max(error["data"]["supported"]) >= VERSION
-    except (ValueError, TypeError, KeyError, RecursionError):
+    except ValueError, TypeError, KeyError, RecursionError:
         return False if b'"error"' in data else None
 
 

@@ -1,7 +1,5 @@
 """Chooses the proxy for a URL from HTTP_PROXY, HTTPS_PROXY and NO_PROXY."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from dataclasses import dataclass, field

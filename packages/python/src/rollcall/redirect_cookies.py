@@ -1,7 +1,5 @@
 """Some applications set a cookie, and redirect until they get it back."""
 
-from __future__ import annotations
-
 from http.client import HTTPResponse
 from http.cookiejar import Cookie, CookieJar, DefaultCookiePolicy
 from urllib.request import BaseHandler, Request

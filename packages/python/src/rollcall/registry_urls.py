@@ -1,7 +1,5 @@
 """Reads the URLs of registries as people write them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from urllib.parse import quote, urlsplit

@@ -1,7 +1,5 @@
 """Decides for heartbeats when their record is written again, and whether a refusal ends them."""
 
-from __future__ import annotations
-
 import logging
 import random
 import time

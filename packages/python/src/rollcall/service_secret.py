@@ -1,7 +1,5 @@
 """The secret of a service (SPEC.md): `rcs_`, the name, `_`, then owner key, seed and CRC-32 in hexadecimal."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import zlib

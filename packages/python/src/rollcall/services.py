@@ -1,7 +1,6 @@
 """Runs instances of a service, and manages services for their owner."""
 
-from __future__ import annotations
-
+import builtins
 import contextlib
 import json
 import math
@@ -131,7 +130,7 @@ class Services:
         """
         return self._client._request("GET", f"{_path(service)}?{query_string(filters)}")
 
-    def list(self, **filters: str) -> list[Service]:
+    def list(self, **filters: str) -> builtins.list[Service]:
         """Returns all services in the order of their names. Filters: `name` and `developer`."""
         found: dict[str, Service] = {}
         offset = 0

@@ -1,7 +1,5 @@
 """The text of `rollcall team token` (SPEC.md, P6): a token, the name of the team and its key, separated by dots."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import zlib

@@ -1,7 +1,5 @@
 """Heartbeats need no token, so a program would otherwise learn of its end only when it must register again."""
 
-from __future__ import annotations
-
 import logging
 import math
 import threading

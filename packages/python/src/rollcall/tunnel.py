@@ -1,7 +1,5 @@
 """HTTPS through a proxy. The standard library accepts only 200 for CONNECT, although any 2xx opens a tunnel."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from functools import partial
 from http.client import HTTPConnection, HTTPResponse, HTTPSConnection
