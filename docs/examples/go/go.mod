@@ -1,5 +1,5 @@
 module weather
 
-go 1.24
+go 1.27
 
-require github.com/coder/websocket v1.8.14
+require github.com/coder/websocket v1.8.17

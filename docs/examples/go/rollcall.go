@@ -90,8 +90,8 @@ func register(registry string, key ed25519.PrivateKey, fields map[string]any) er
 	fields = maps.Clone(fields)
 	fields["entity_id"] = idOf(key)
 	err := write("PUT", registry+"/v1/entities/"+idOf(key), "rollcall/update/1", key, fields)
-	var rejected Rejected
-	if errors.As(err, &rejected) && slices.Contains([]string{"entity_not_found", "entity_deregistered"}, rejected.Code) {
+	rejected, ok := errors.AsType[Rejected](err)
+	if ok && slices.Contains([]string{"entity_not_found", "entity_deregistered"}, rejected.Code) {
 		fields["public_key"] = "ed25519:" + base64.StdEncoding.EncodeToString(key.Public().(ed25519.PublicKey))
 		return write("POST", registry+"/v1/entities", "rollcall/register/1", key, fields)
 	}
