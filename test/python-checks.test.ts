@@ -7,10 +7,10 @@ import { devNull, tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { describe, test } from 'node:test'
 import { repoRoot } from '../scripts/repo.ts'
-import { pypiProgram } from './clients/support/pypi-program.ts'
+import { pypiProgram } from './pypi/install.ts'
 
-const ruff = await pypiProgram('ruff==0.17.8', 'ruff')
-const mypy = await pypiProgram('mypy==2.5.0', 'mypy')
+const ruff = await pypiProgram('checks', 'ruff')
+const mypy = await pypiProgram('checks', 'mypy')
 const skip = ('missing' in ruff && ruff.missing) || ('missing' in mypy && mypy.missing)
 
 const isSource = (path: string): boolean => /^(?:packages\/[^/]+\/src|scripts)\//.test(path)

@@ -91,6 +91,13 @@ jobs:
         with:
           node-version-file: .nvmrc
           cache: npm
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: docs/examples/go/go.mod
+          cache-dependency-path: docs/examples/go/go.sum
       - uses: mamba-org/setup-micromamba@v2
       - run: npm ci
       - run: .ci/run ${{ github.event_name == 'schedule' && '--faults' || '' }}

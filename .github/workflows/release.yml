@@ -22,6 +22,17 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version-file: .nvmrc
+      - uses: actions/setup-python@v7
+        with:
+          # The last one is the default. test/pypi/environments.ts says which packages need the others.
+          python-version: |
+            3.12
+            3.14
+            3.15
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: docs/examples/go/go.mod
+          cache: false
       - run: npm ci
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { formatKey } from '@rollcall/protocol'
 import { startAgent } from '../../packages/gateway/test/support/agent.ts'
 import { addEntity, startGateway } from '../../packages/gateway/test/support/harness.ts'
-import { A2A_SDK, pypiProgram } from './support/pypi-program.ts'
+import { pypiProgram } from '../pypi/install.ts'
 
 const at = (path: string, protocolBinding: string, protocolVersion: string): object => ({
   url: `https://agent.example/${path}`,
@@ -48,7 +48,7 @@ const rich = {
 }
 
 test("a card of A2A's SDK for Python is verified if its unsigned members repeat signed ones", async (t) => {
-  const python = await pypiProgram(A2A_SDK, 'python')
+  const python = await pypiProgram('a2a-sdk')
   if ('missing' in python) return t.skip(python.missing)
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const key = formatKey(publicKey.export({ format: 'der', type: 'spki' }).subarray(-32))

@@ -10,9 +10,8 @@ import { company, eventually } from '../../packages/calls/test/nodes/support/com
 import { Desk, Running } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { ROLLCALL } from '../e2e/support/node-process.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { Key } from '../zynd/support/keys.ts'
-import { pythonWithSdk } from '../zynd/support/python-sdk.ts'
-import { A2A_SDK, pypiProgram } from './support/pypi-program.ts'
 
 const { cluster, a, b, payments, support, listed, editor, atEnd } = await company([])
 const model = await editor(support)
@@ -37,7 +36,7 @@ const converse = async (id) => {
 }
 
 test("an agent on A2A's SDK for Python finishes a task, over JSON-RPC and over HTTP+JSON", async (t) => {
-  const python = await pypiProgram(A2A_SDK, 'python')
+  const python = await pypiProgram('a2a-sdk')
   if ('missing' in python) return t.skip(python.missing)
   const script = fileURLToPath(new URL('support/a2a_agent.py', import.meta.url))
   for (const [name, binding] of Object.entries({ 'over-rpc': 'JSONRPC', 'over-rest': 'HTTP+JSON' })) {
@@ -70,7 +69,7 @@ threading.Event().wait()
 `
 
 test("R14: an agent on Zynd's SDK for Python finishes a task, and only its key makes its two entries one", async (t) => {
-  const found = await pythonWithSdk()
+  const found = await pypiProgram('zynd')
   if ('missing' in found) return t.skip(found.missing)
   const keys = {
     developer: new Key('developer of the interpreter'),
@@ -89,7 +88,7 @@ test("R14: an agent on Zynd's SDK for Python finishes a task, and only its key m
     ...{ PORT, ZYND_REGISTRY_URL: a.url, PYTHONUTF8: '1' },
     ...{ ZYND_AGENT_KEYPAIR_PATH: desk.path('agent'), ZYND_DEVELOPER_KEYPAIR_PATH: desk.path('developer') },
   }
-  const agent = new Running(spawn(found.python, ['-c', ZYND_AGENT], { env }))
+  const agent = new Running(spawn(found.program, ['-c', ZYND_AGENT], { env }))
   t.after(() => agent.kill('SIGKILL'))
   await eventually(
     'its own heartbeat',

@@ -7,13 +7,13 @@ import { FailoverAgent, moreBeats } from '../e2e/support/beating.ts'
 import { Cluster } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { documented } from './support/documented.ts'
-import { pypiProgram } from './support/pypi-program.ts'
 
 const run = promisify(execFile)
 
 test('hf-discover finds an agent while it is alive and not after its goodbye', async (t) => {
-  const client = await pypiProgram('hf-discover==1.3.7', 'hf-discover')
+  const client = await pypiProgram('hf-discover', 'hf-discover')
   if ('missing' in client) return t.skip(client.missing)
   const cluster = await Cluster.start(1)
   t.after(() => cluster.stop())

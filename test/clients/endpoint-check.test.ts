@@ -12,15 +12,15 @@ import { freePort } from '../e2e/support/free-port.ts'
 import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { startPython, withoutPython } from '../e2e/support/python-sources.ts'
 import { until } from '../e2e/support/wait.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { newServer, olderServers, type Route, serve } from './support/mcp-servers.ts'
 import { npmPackage } from './support/npm-package.ts'
-import { pypiProgram } from './support/pypi-program.ts'
 
 const BRIDGE = 'supergateway@4.0.0'
 const [sdk, bridge, pythonSdk] = await Promise.all([
   npmPackage('@modelcontextprotocol/sdk@1.32.2'),
   npmPackage(BRIDGE),
-  pypiProgram('mcp==1.30.0', 'python'),
+  pypiProgram('mcp-1'),
 ])
 const skip = [sdk, bridge, pythonSdk].flatMap((one) => ('missing' in one ? [one.missing] : []))[0] ?? withoutPython
 

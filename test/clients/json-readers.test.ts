@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { type TestContext, test } from 'node:test'
 import { startViews } from '../../packages/discovery/test/harness.ts'
-import { pypiProgram } from './support/pypi-program.ts'
+import { pypiProgram } from '../pypi/install.ts'
 
 const SUMMARY = `${'a'.repeat(99)}🙂`
 
@@ -20,7 +20,7 @@ test('jq reads a description that ends with an emoji', async (t) => {
 })
 
 test('pydantic reads a description that ends with an emoji', async (t) => {
-  const python = await pypiProgram('pydantic==2.13.4', 'python')
+  const python = await pypiProgram('pydantic')
   if ('missing' in python) return t.skip(python.missing)
   const program = `import sys, pydantic
 servers = pydantic.TypeAdapter(dict).validate_json(sys.stdin.buffer.read())["servers"]

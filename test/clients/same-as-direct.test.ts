@@ -13,8 +13,8 @@ import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { bridgeProgram } from '../../packages/calls/test/nodes/support/bridged.ts'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { npmPackage } from './support/npm-package.ts'
-import { pypiProgram } from './support/pypi-program.ts'
 
 const fromNpm = async (spec, name) => {
   const { missing } = await npmPackage(spec)
@@ -25,10 +25,9 @@ const fromNpm = async (spec, name) => {
 const official = (name) => fromNpm(`@modelcontextprotocol/server-${name}@2026.8.31`, `mcp-server-${name}`)
 const installed = await Promise.all([
   ...['everything', 'filesystem', 'memory'].map(official),
-  // GitPython 3.3 needs a newer Git than Debian has.
-  pypiProgram('mcp-server-git==2026.10.19 gitpython==3.2.1', 'mcp-server-git'),
+  pypiProgram('mcp-server-git', 'mcp-server-git'),
   fromNpm('@playwright/mcp@0.0.86', 'playwright-mcp'),
-  pypiProgram('mcp==1.30.0', 'python'),
+  pypiProgram('mcp-1'),
 ])
 const skip = installed.find(({ missing }) => missing)?.missing
 const [everything, filesystem, memory, git, playwright, python] = installed.map(({ program }) => program)

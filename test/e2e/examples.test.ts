@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -12,9 +12,10 @@ import { CLIENT_ERRORS } from '@rollcall/client'
 import { mintToken } from '@rollcall/node'
 import { ERRORS } from '@rollcall/protocol'
 import { repoRoot } from '../../scripts/repo.ts'
+import { PYTHON } from '../pypi/environments.ts'
+import { findPython, installEnvironment } from '../pypi/install.ts'
 import { checkAgent, copyExample, withAddresses } from './support/example-agent.ts'
 import { Cluster } from './support/node-process.ts'
-import { installWheel, pythonEnvironment } from './support/python.ts'
 import { until, within } from './support/wait.ts'
 
 const execute = promisify(execFile)
@@ -22,19 +23,26 @@ const execute = promisify(execFile)
 // The folder is inside the checkout so that module resolution finds the packages.
 await mkdir(join(repoRoot, '.data'), { recursive: true })
 const folder = await mkdtemp(join(repoRoot, '.data/examples-'))
-const environment = await pythonEnvironment(join(folder, 'venv'))
-const python = 'python' in environment ? environment.python : ''
+const environment = await installEnvironment('client', join(folder, 'venv'))
+const python = 'program' in environment ? environment.program : ''
 const withoutPython = 'missing' in environment ? environment.missing : false
 const withoutGo = await execute('go', ['mod', 'download'], { cwd: join(repoRoot, 'docs/examples/go') }).then(
   () => false,
   (error) => `no Go, or its modules cannot be downloaded: ${error}`,
 )
 
+/** Builds the wheel of packages/python and installs it. pip checks the dependencies that the wheel declares. */
+const installWheel = async (into: string): Promise<void> => {
+  const pip = (...args: string[]) => execute(findPython(PYTHON), ['-m', 'pip', '--python', python, ...args])
+  await pip('wheel', '--no-deps', '--no-build-isolation', '--wheel-dir', into, join(repoRoot, 'packages/python'))
+  await pip('install', '--no-index', ...(await readdir(into)).map((name) => join(into, name)))
+}
+
 let cluster: Cluster
 
 before(async () => {
   cluster = await Cluster.start(3, [])
-  if (withoutPython === false) await installWheel(python, await folderOf('wheel'))
+  if (withoutPython === false) await installWheel(await folderOf('wheel'))
 })
 
 after(async () => {

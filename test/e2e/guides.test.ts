@@ -15,7 +15,7 @@ import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
-import { pypiProgram } from '../clients/support/pypi-program.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { freePort } from './support/free-port.ts'
 import { Machine } from './support/guide.ts'
 import { stretched, until } from './support/wait.ts'
@@ -43,7 +43,7 @@ const api = await serve({
 })
 const ledger = await startLedger()
 ledger.tools.push({ name: 'list_invoices', description: 'Lists the invoices.', inputSchema: { type: 'object' } })
-const python = await pypiProgram(/`pip install (.+?)`/.exec(pageOf('recipes'))[1], 'python3')
+const python = await pypiProgram('fastmcp')
 
 const [httpPort, meshPort, collectorPort] = [await freePort(), await freePort(), await freePort()]
 const url = `http://127.0.0.1:${httpPort}`

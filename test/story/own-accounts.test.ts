@@ -16,11 +16,11 @@ import { atBuiltDesk, Running } from '../../packages/cli/test/command.ts'
 import { age } from '../../packages/cli/test/login-support.ts'
 import { keycloakMissing, startKeycloak } from '../browser/keycloak.ts'
 import { browserMissing, faultsOf, headline, launchBrowser } from '../browser/page.ts'
-import { pypiProgram } from '../clients/support/pypi-program.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { outputOf, recipe } from '../e2e/support/login-recipes.ts'
 import { Cluster, killWithThisProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
+import { pypiProgram } from '../pypi/install.ts'
 
 const skip = browserMissing ?? keycloakMissing() ?? false
 const PASSWORD = 'only for this test'
@@ -89,7 +89,7 @@ test(
   { skip },
   (t) =>
     atBuiltDesk(async (desk) => {
-      const python = await pypiProgram('fastmcp==4.2.12', 'python')
+      const python = await pypiProgram('fastmcp')
       if ('missing' in python) return t.skip(python.missing)
       const keycloak = await startKeycloak(desk.home)
       t.after(keycloak.stop)

@@ -12,9 +12,9 @@ import { fixedSource } from '../../packages/watcher/src/sources/fixed.ts'
 import { targetOf } from '../../packages/watcher/src/sources/program.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { npmPackage } from '../clients/support/npm-package.ts'
-import { pypiProgram } from '../clients/support/pypi-program.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { until } from '../e2e/support/wait.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { isActive, startRegistry } from './support/registry.ts'
 import { connectUser, sdkServer, withoutSdk } from './support/sdk-server.ts'
 
@@ -133,7 +133,7 @@ def high_water() -> str:
 server.run("streamable-http")`
 
 test("checks open no session at a server of Python's SDK", async (t) => {
-  const python = await pypiProgram('mcp==1.30.0', 'python')
+  const python = await pypiProgram('mcp-1')
   if ('missing' in python) return t.skip(python.missing)
   const { origin, running } = await started(t, python.program, ['-c', PYTHON_SERVER])
   const { pass, stop } = await watched(t, { name: 'python', url: `${origin}/mcp`, refresh: '24h' })

@@ -10,9 +10,9 @@ import { promisify } from 'node:util'
 import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster } from '../e2e/support/node-process.ts'
 import { until, within } from '../e2e/support/wait.ts'
+import { pypiProgram } from '../pypi/install.ts'
 import { fetchCall } from './support/http.ts'
 import { Key } from './support/keys.ts'
-import { pythonWithSdk } from './support/python-sdk.ts'
 
 const AGENT = `
 import os, threading
@@ -38,9 +38,9 @@ caller = generate_keypair()
 print(A2AClient(caller, caller.entity_id).ask(record["entity_url"] + "/a2a/v1", "How many?"))
 `
 
-const found = await pythonWithSdk()
+const found = await pypiProgram('zynd')
 const skip = 'missing' in found ? found.missing : false
-const python = 'python' in found ? found.python : ''
+const python = 'program' in found ? found.program : ''
 
 const keyFile = ({ seed, publicBytes }: Key): string =>
   JSON.stringify({ public_key: publicBytes.toString('base64'), private_key: seed.toString('base64') })

@@ -7,8 +7,8 @@ import { promisify } from 'node:util'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { isolated } from '../../clients/support/isolated.ts'
 import { npmPackage } from '../../clients/support/npm-package.ts'
-import { pypiProgram } from '../../clients/support/pypi-program.ts'
 import { until } from '../../e2e/support/wait.ts'
+import { pypiProgram } from '../../pypi/install.ts'
 import { onStage, quantile } from './stage.ts'
 
 const fromNpm = async (name) => {
@@ -17,8 +17,8 @@ const fromNpm = async (name) => {
   return join(repoRoot, 'node_modules/.cache', spec.replace('/', '-'), `node_modules/.bin/mcp-server-${name}`)
 }
 
-const fromPypi = async (spec, name = spec.split('==')[0]) => {
-  const { program, missing } = await pypiProgram(spec, name)
+const fromPypi = async (environment, name = environment) => {
+  const { program, missing } = await pypiProgram(environment, name)
   return program ?? assert.fail(missing)
 }
 
@@ -62,11 +62,11 @@ export const publicServers = () =>
       { name: 'filesystem', command: await fromNpm('filesystem'), args: [desk.home] },
       { name: 'memory', command: await fromNpm('memory'), env: { MEMORY_FILE_PATH: desk.path('memory') } },
       { name: 'thinking', command: await fromNpm('sequential-thinking') },
-      { name: 'time', command: await fromPypi('mcp-server-time==2026.10.19') },
+      { name: 'time', command: await fromPypi('mcp-server-time') },
       { name: 'everything', url: 'http://127.0.0.1:3001/mcp' },
       { name: 'excel', url: 'http://127.0.0.1:8017/mcp' },
     ])
-    const overHttp = [await fromNpm('everything'), await fromPypi('excel-mcp-server==2.2.2')]
+    const overHttp = [await fromNpm('everything'), await fromPypi('excel-mcp-server')]
     const script = 'cd; "$0" streamableHttp & "$1" streamable-http & shift; exec "$@"'
     const inside = await isolated(['sh', '-c', script, ...overHttp, process.execPath, ...watcher], {
       file: desk.path('way-out'),
@@ -97,7 +97,7 @@ export const publicServers = () =>
         assert.ok(!isError && content[0].text.includes(expected), content[0].text)
       }
       const args = ['-c', PYTHON, `${urls[1]}/mcp`, await mint(), JSON.stringify(tasksIn(desk.home, 'python'))]
-      const { stdout } = await promisify(execFile)(await fromPypi('mcp==1.30.0', 'python'), args)
+      const { stdout } = await promisify(execFile)(await fromPypi('mcp-1', 'python'), args)
       return [
         { what: 'found and called by the client for TypeScript', value: sizes.length, unit: 'servers' },
         { what: '… for Python', value: stdout.trim().split('\n').length, unit: 'servers' },

@@ -8,20 +8,20 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { killWithThisProcess } from '../../e2e/support/node-process.ts'
 import { until } from '../../e2e/support/wait.ts'
+import { pypiProgram } from '../../pypi/install.ts'
 import { UNSHARE } from '../support/isolated.ts'
-import { A2A_SDK, pypiProgram } from '../support/pypi-program.ts'
 
 export const FRAMEWORKS = {
   // The id of the assistant derives from the name of its graph.
   langgraph: {
     file: 'langgraph_agent.py',
-    packages: 'langgraph-cli[inmem]==0.4.40 langgraph-api==0.16.7',
+    environment: 'langgraph',
     path: '/a2a/fe096781-5601-53d2-b2f6-0d3403f7e9ca',
   },
-  adk: { file: 'adk_agent.py', packages: 'google-adk[a2a]==2.17.1 a2a-sdk[http-server]==1.4.1' },
-  strands: { file: 'strands_agent.py', packages: 'strands-agents[a2a]==1.72.0' },
-  pydantic: { file: 'pydantic_agent.py', packages: 'pydantic-ai-slim==2.85.0 fasta2a==2.1.1 uvicorn', cannotAsk: true },
-  'python-sdk': { file: 'sdk_agent.py', packages: A2A_SDK },
+  adk: { file: 'adk_agent.py', environment: 'adk' },
+  strands: { file: 'strands_agent.py', environment: 'strands' },
+  pydantic: { file: 'pydantic_agent.py', environment: 'pydantic-ai', cannotAsk: true },
+  'python-sdk': { file: 'sdk_agent.py', environment: 'a2a-sdk' },
   'javascript-sdk': { file: 'sdk-agent.mjs' },
 }
 const QUIET = {
@@ -41,8 +41,8 @@ createServer((outer) => require('node:stream').pipeline(outer, connect(port, '12
 spawn(program, [script, port])`
 
 export const startFramework = async (name, folder) => {
-  const { file, packages, path = '' } = FRAMEWORKS[name]
-  const { program, missing } = packages ? await pypiProgram(packages, 'python') : { program: process.execPath }
+  const { file, environment, path = '' } = FRAMEWORKS[name]
+  const { program, missing } = environment ? await pypiProgram(environment) : { program: process.execPath }
   assert.ok(program, missing)
   const [socketPath, exchanges] = [join(folder, `${name}.socket`), []]
   const proxy = createServer(async (incoming, response) => {

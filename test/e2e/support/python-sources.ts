@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { Running } from '../../../packages/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
-import { pythonEnvironment } from './python.ts'
+import { pypiProgram } from '../../pypi/install.ts'
 
-const environment = await pythonEnvironment(join(repoRoot, 'node_modules/.cache/python-client'))
+const environment = await pypiProgram('client')
 
 export const withoutPython = 'missing' in environment && environment.missing
 
@@ -23,7 +23,7 @@ def outcome(work):
 export const startPython = (program: string, variables: Record<string, string> = {}): ChildProcess => {
   if ('missing' in environment) throw new Error(environment.missing)
   const env = { PYTHONPATH: join(repoRoot, 'packages/python/src'), ...variables }
-  return spawn(environment.python, ['-Bc', PRELUDE + program], { env, timeout: 120_000 })
+  return spawn(environment.program, ['-Bc', PRELUDE + program], { env, timeout: 120_000 })
 }
 
 /** Returns what the program prints. Rejects if it fails. */
