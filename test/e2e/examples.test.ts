@@ -196,6 +196,18 @@ print(*(len(client.search(limit=limit)) for limit in (20, 150, 1_000)))`
   assert.equal(stdout.trim(), '20 150 250')
 })
 
+test('the Python package registers texts that are long only as JSON', { skip: withoutPython }, async () => {
+  const program = `
+import sys
+from rollcall import Client, Key
+fields = {"summary": "🙂" * 200, "tags": [f"{n}{'ü' * 30}" for n in range(20)]}
+client = Client([sys.argv[1]], Key.generate())
+entity = client.get(client.ensure("wordy", entity_url="http://127.0.0.1:5000", **fields)["entity_id"])
+print(*(entity[name] == value for name, value in fields.items()))`
+  const { stdout } = await execute(python, ['-c', program, cluster.node(0).url])
+  assert.equal(stdout.trim(), 'True True')
+})
+
 test('the Python package rejects fields that a node would ignore', { skip: withoutPython }, async () => {
   const program = `
 from rollcall import Client, Key
