@@ -33,7 +33,7 @@ import { until } from '../e2e/support/wait.ts'
 import { olderServers, type Route, serve } from './support/mcp-servers.ts'
 import { npmPackage } from './support/npm-package.ts'
 
-const olderSdk = await npmPackage('@modelcontextprotocol/sdk@1.32.2')
+const olderSdk = await npmPackage('@modelcontextprotocol/sdk@1.32.3')
 const older = 'load' in olderSdk ? await olderServers(olderSdk.load) : undefined
 const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-call-')), [])
 const { token } = mintToken(desk.path('tokens'), 'test')

@@ -16,9 +16,9 @@ import { pypiProgram } from '../pypi/install.ts'
 import { newServer, olderServers, type Route, serve } from './support/mcp-servers.ts'
 import { npmPackage } from './support/npm-package.ts'
 
-const BRIDGE = 'supergateway@4.0.0'
+const BRIDGE = 'supergateway@4.5.0'
 const [sdk, bridge, pythonSdk] = await Promise.all([
-  npmPackage('@modelcontextprotocol/sdk@1.32.2'),
+  npmPackage('@modelcontextprotocol/sdk@1.32.3'),
   npmPackage(BRIDGE),
   pypiProgram('mcp-1'),
 ])

@@ -24,7 +24,7 @@ const GENERATIONS = [
     transport: '@modelcontextprotocol/client',
   },
   {
-    spec: '@modelcontextprotocol/sdk@1.32.2',
+    spec: '@modelcontextprotocol/sdk@1.32.3',
     client: '@modelcontextprotocol/sdk/client/index.js',
     transport: '@modelcontextprotocol/sdk/client/streamableHttp.js',
   },

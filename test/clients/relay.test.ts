@@ -12,7 +12,7 @@ import { until, within } from '../e2e/support/wait.ts'
 import { canIsolate, isolated } from './support/isolated.ts'
 import { npmPackage } from './support/npm-package.ts'
 
-const [OLDER_MCP, A2A] = ['@modelcontextprotocol/sdk@1.32.2', '@a2a-js/sdk@1.3.0']
+const [OLDER_MCP, A2A] = ['@modelcontextprotocol/sdk@1.32.3', '@a2a-js/sdk@1.3.0']
 const [olderMcp, a2a] = await Promise.all([npmPackage(OLDER_MCP), npmPackage(A2A)])
 const [missing] = [olderMcp, a2a].flatMap((sdk) => ('missing' in sdk ? sdk.missing : []))
 

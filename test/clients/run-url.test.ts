@@ -16,7 +16,7 @@ import { until } from '../e2e/support/wait.ts'
 import { flood, json, listingWith, newServer, olderServers, type Route, serve } from './support/mcp-servers.ts'
 import { npmPackage } from './support/npm-package.ts'
 
-const sdk = await npmPackage('@modelcontextprotocol/sdk@1.32.2')
+const sdk = await npmPackage('@modelcontextprotocol/sdk@1.32.3')
 const older = 'missing' in sdk ? undefined : await olderServers(sdk.load)
 const tides = newServer('tides')
 const tool = (name: string) => ({ name, inputSchema: { type: 'object' } })

@@ -26,7 +26,7 @@ const official = (name) => fromNpm(`@modelcontextprotocol/server-${name}@2026.8.
 const installed = await Promise.all([
   ...['everything', 'filesystem', 'memory'].map(official),
   pypiProgram('mcp-server-git', 'mcp-server-git'),
-  fromNpm('@playwright/mcp@0.0.86', 'playwright-mcp'),
+  fromNpm('@playwright/mcp@0.0.88', 'playwright-mcp'),
   pypiProgram('mcp-1'),
 ])
 const skip = installed.find(({ missing }) => missing)?.missing
@@ -42,6 +42,10 @@ const site = createServer((_, response) =>
 )
 await once(site.listen(0, '127.0.0.1'), 'listening')
 atEnd(() => site.close().closeAllConnections())
+
+/** Playwright names its files after the time, in a folder of their own for each client over HTTP. */
+const withSameFiles = (text) =>
+  text.replace(/\d{4}-\d\d-\d\dT[\d-]+Z/g, 'TIME').replace(/(?<=\.playwright-mcp\/)[0-9a-f]{6}\//g, 'CLIENT/')
 
 const call = (name, values = {}) => ['tools/call', { name, arguments: values }]
 const SERVERS = {
@@ -223,8 +227,7 @@ for (const [language, run] of Object.entries({ TypeScript: withTypeScript, Pytho
       const bridge = bridgeProgram([`payments/${name}`, '--registry', b.url], { ROLLCALL_TOKEN: support })
       for (const way of [programOf(words), { url: `${b.url}/mcp/payments/${name}` }, bridge]) {
         rmSync(graph, { force: true })
-        // Playwright names its files after the time.
-        const client = (await run(way, [...script, ['tools/list', {}]])).replace(/\d{4}-\d\d-\d\dT[\d-]+Z/g, 'TIME')
+        const client = withSameFiles(await run(way, [...script, ['tools/list', {}]]))
         // Taken first, because a file that a failed test leaves would fail all later ones.
         const server = takeHeard()
         assert.match(client, expected)
@@ -236,10 +239,7 @@ for (const [language, run] of Object.entries({ TypeScript: withTypeScript, Pytho
 
 /** rollcall adds its notes to `_meta`, and the schema as a further text if the arguments break it. */
 const comparable = ({ _meta, content, ...result }) =>
-  JSON.stringify({ content: result.isError ? content.slice(0, 1) : content, ...result }).replace(
-    /\d{4}-\d\d-\d\dT[\d-]+Z/g,
-    'TIME',
-  )
+  withSameFiles(JSON.stringify({ content: result.isError ? content.slice(0, 1) : content, ...result }))
 
 const directClient = async (t, transport) => {
   const client = new Client({ name: 'direct', version: '1' })

@@ -20,7 +20,7 @@ interface MessageSignatures {
 }
 
 test('jose and http-message-sig verify an agent by its key set, which is empty after its deregistration', async (t) => {
-  const [josePackage, messagePackage] = [await npmPackage('jose@6.3.1'), await npmPackage('http-message-sig@0.3.0')]
+  const [josePackage, messagePackage] = [await npmPackage('jose@6.3.3'), await npmPackage('http-message-sig@0.3.0')]
   if ('missing' in josePackage) return t.skip(josePackage.missing)
   if ('missing' in messagePackage) return t.skip(messagePackage.missing)
   const { compactVerify, createRemoteJWKSet } = (await josePackage.load('jose')) as Jose

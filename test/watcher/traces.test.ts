@@ -20,7 +20,7 @@ import { connectUser, sdkServer, withoutSdk } from './support/sdk-server.ts'
 
 const { node, newDesk, shown } = await startRegistry()
 const desk = await newDesk()
-const BRIDGE = 'supergateway@4.0.0'
+const BRIDGE = 'supergateway@4.5.0'
 const bridge = await npmPackage(BRIDGE)
 const HOUR_MS = 3_600_000
 const INTERVAL_MS = 10_000

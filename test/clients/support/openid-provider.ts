@@ -27,7 +27,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = { operator: ['staff'
 const SCOPE = 'registry'
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
 
-const installed = await npmPackage('oidc-provider@9.16.1')
+const installed = await npmPackage('oidc-provider@9.17.0')
 export const providerMissing = 'missing' in installed ? installed.missing : undefined
 
 /** Listens at once, so that nodes can name the issuer. `open` then takes the URLs of these nodes. */

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { serve } from '../../clients/support/mcp-servers.ts'
 import { npmPackage } from '../../clients/support/npm-package.ts'
 
-const sdk = await npmPackage('@modelcontextprotocol/sdk@1.32.2')
+const sdk = await npmPackage('@modelcontextprotocol/sdk@1.32.3')
 export const withoutSdk = 'missing' in sdk && sdk.missing
 const from = (file) => sdk.load(`@modelcontextprotocol/sdk/${file}.js`)
 
