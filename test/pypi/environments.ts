@@ -21,7 +21,7 @@ export const ENVIRONMENTS: Readonly<Record<string, Environment>> = {
   // It requires a release of pydantic-core that has no wheel for Python 3.15.
   'hf-discover': { packages: ['hf-discover'], python: '3.14' },
   // It requires a release of grpcio-tools that has no wheel for Python 3.15.
-  langgraph: { packages: ['langgraph-cli[inmem]', 'langgraph-api'], python: '3.14' },
+  langgraph: { packages: ['langgraph-cli[inmem]', 'langgraph-api[inmem]'], python: '3.14' },
   // The older generation of MCP's SDK, which works with sessions.
   'mcp-1': { packages: ['mcp<2'] },
   'mcp-server-git': { packages: ['mcp-server-git'] },
