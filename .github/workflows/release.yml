@@ -15,18 +15,17 @@ jobs:
     env:
       CHROMIUM: /usr/bin/google-chrome
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # Tests build earlier releases from the history.
           fetch-depth: 0
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version-file: .nvmrc
       - uses: actions/setup-python@v7
         with:
-          # The last one is the default. test/pypi/environments.ts says which packages need the others.
+          # The last one is the default. test/pypi/environments.ts says which packages need the other.
           python-version: |
-            3.12
             3.14
             3.15
       - uses: actions/setup-go@v7
@@ -60,7 +59,7 @@ jobs:
       # Lets npm prove from which commit and workflow a package was built.
       id-token: write
     steps:
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           registry-url: https://registry.npmjs.org

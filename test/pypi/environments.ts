@@ -31,7 +31,7 @@ export const ENVIRONMENTS: Readonly<Record<string, Environment>> = {
   strands: { packages: ['strands-agents[a2a]'] },
   uv: { packages: ['uv'] },
   // It depends on ckzg, which has no wheel for Python 3.15.
-  zynd: { packages: ['zyndai-agent[heartbeat]'], python: '3.12' },
+  zynd: { packages: ['zyndai-agent[heartbeat]'], python: '3.14' },
 }
 
 export const LOCKS = join(import.meta.dirname, 'locks')

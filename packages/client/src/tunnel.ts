@@ -1,7 +1,7 @@
 /** Opens the connections of the library `ws` through a proxy. */
-import { isIP } from 'node:net'
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { connect as connectTls } from 'node:tls'
+import { promisify } from 'node:util'
 import { proxyError } from './http/exchange.ts'
 import { type ProxyChoice, proxyFor } from './proxy.ts'
 
@@ -26,7 +26,7 @@ export const proxyOptions = (url: string): object => {
 
 const tunnel = async (proxy: ProxyChoice, { protocol, hostname, port }: URL): Promise<Duplex> => {
   // In a bundle, a CommonJS library has only its default export.
-  const { Client } = (await import('undici')).default
+  const { Client, buildConnector } = (await import('undici')).default
   const isSecure = protocol === 'wss:'
   const target = `${hostname}:${port || (isSecure ? 443 : 80)}`
   const client = new Client(proxy.origin, { allowH2: false, connectTimeout: TIMEOUT_MS, headersTimeout: TIMEOUT_MS })
@@ -39,6 +39,14 @@ const tunnel = async (proxy: ProxyChoice, { protocol, hostname, port }: URL): Pr
     throw new Error(`CONNECT ${target} was refused with HTTP ${statusCode}`)
   }
   if (!isSecure) return socket
+  // It waits for the handshake. Node can lose a request that gets the tunnel before that.
+  const secure = promisify(buildConnector({ allowH2: false, timeout: TIMEOUT_MS }))
   const host = hostname.replace(/^\[|\]$/g, '')
-  return connectTls({ socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) })
+  return (await secure({
+    httpSocket: socket as Socket,
+    protocol: 'https:',
+    hostname: host,
+    host: target,
+    port,
+  })) as Socket
 }

@@ -1,7 +1,10 @@
 /** Sends one request of the watcher to a server or to Kubernetes, directly or through a proxy. */
+
+import { once } from 'node:events'
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from 'node:https'
-import { isIP } from 'node:net'
+import { isIP, type Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
 import { urlToHttpOptions } from 'node:url'
 import { reasonOf } from '@rollcall/client'
 import { openTunnel } from '@rollcall/outbound'
@@ -36,7 +39,7 @@ export const authorityOf = ({ hostname, port, protocol }: URL): string =>
 
 /** Follows no redirect. Rejects if there is no answer of the server, with an error that names the proxy. */
 export const sendRequest = async (url: URL, outgoing: HttpRequest): Promise<IncomingMessage> => {
-  const { route, headers, signal, tls } = outgoing
+  const { route, headers, signal, tls, idleMs } = outgoing
   const { proxy, via, pod } = route
   try {
     signal?.throwIfAborted()
@@ -46,15 +49,32 @@ export const sendRequest = async (url: URL, outgoing: HttpRequest): Promise<Inco
     // Many proxies allow tunnels only to port 443. Without one, they replace the header Host.
     if (url.protocol === 'http:' && (headers.host ?? url.host) === url.host) return await handOver(url, outgoing, proxy)
     const socket = await openTunnel(proxy, authorityOf(url), signal)
-    const way = url.protocol === 'https:' ? { ...tls, socket, agent: false } : { createConnection: () => socket }
-    return await exchange(url, outgoing, way).catch((error: unknown) => {
+    if (idleMs) socket.setTimeout(idleMs, () => socket.destroy(silenceOf(idleMs)))
+    try {
+      const connection = url.protocol === 'https:' ? await secured(socket, url, outgoing) : socket
+      return await exchange(url, outgoing, { createConnection: () => connection })
+    } catch (error) {
       socket.destroy()
       throw error
-    })
+    }
   } catch (error) {
     throw via === '' || signal?.aborted ? error : new Error(networkReason(error) + via)
   }
 }
+
+/** Node can lose a request that gets a tunnel whose handshake has not ended. */
+const secured = async (socket: Socket, url: URL, { headers, tls, signal }: HttpRequest): Promise<Socket> => {
+  const host = urlToHttpOptions(new URL(`https://${headers.host ?? url.host}`)).hostname ?? ''
+  const secure = connectTls({ socket, host, ...(isIP(host) === 0 && { servername: host }), ...tls })
+  await once(
+    secure.on('error', () => undefined),
+    'secureConnect',
+    { signal },
+  )
+  return secure
+}
+
+const silenceOf = (idleMs: number): Error => new Error(`no answer within ${idleMs / 1_000} s`)
 
 /** A host with two addresses fails with one error for each. */
 export const networkReason = (error: unknown): string =>
@@ -110,7 +130,7 @@ const exchange = (url: URL, outgoing: HttpRequest, way: RequestOptions): Promise
     const connected = send === httpsRequest ? 'secureConnect' : 'connect'
     if (onConnect)
       request.once('socket', (socket) => (socket.connecting ? socket.once(connected, onConnect) : onConnect()))
-    if (idleMs) request.on('timeout', () => request.destroy(new Error(`no answer within ${idleMs / 1_000} s`)))
+    if (idleMs) request.on('timeout', () => request.destroy(silenceOf(idleMs)))
     request.once('close', () => {
       signal?.removeEventListener('abort', abort)
       if (answer === undefined) reject(new Error('the connection was closed'))
