@@ -33,7 +33,8 @@ export const buildRelease = async (commit: string, target: string): Promise<stri
 
 /** Returns the command of the latest release. It is built once for all test files and later runs. */
 export const builtRelease = async (): Promise<string> => {
-  const folder = join(repoRoot, 'node_modules/.cache/rollcall-releases', RELEASE.commit)
+  // Below `node_modules`, the compiler would take the sources for those of a library.
+  const folder = join(repoRoot, 'dist/releases', RELEASE.commit)
   if (!existsSync(folder)) {
     // Two test files can ask for one release at the same time, so the link appears only after a complete build.
     const draft = `${folder}.${randomUUID()}`
