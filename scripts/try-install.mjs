@@ -2,7 +2,7 @@
  * Tries an installed package on this system, as the workflow does on Windows and macOS. It runs the demo and then a local server
  * behind a script, calls a tool of each, ends `dev`, and checks that no process is left.
  *
- *   node scripts/try-install.mjs FOLDER     after `npm install git+URL` in FOLDER
+ *   node scripts/try-install.mjs FOLDER     after `npm install --allow-git=root git+URL` in FOLDER
  *
  * Plain JavaScript without dependencies, because it needs no installed checkout.
  */

@@ -51,7 +51,7 @@ jobs:
           $url = node -p "url.pathToFileURL('.').href"
           New-Item -ItemType Directory "$env:RUNNER_TEMP/my project" | Set-Location
           Set-Content package.json '{}'
-          npm install "git+$url#tried"
+          npm install --allow-git=root "git+$url#tried"
           if ($LASTEXITCODE) { exit $LASTEXITCODE }
           npx rollcall --version
       - run: node scripts/try-install.mjs "${{ runner.temp }}/my project"

@@ -1,12 +1,13 @@
-/** Installs the repository from a git URL in an empty folder. */
+/** Installs the repository from a git URL in an empty folder, with README's command and the latest npm, which allows the least. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { repoRoot } from '../../scripts/repo.ts'
+import { npmPackage } from '../clients/support/npm-package.ts'
 import { assertFirstRun, assertLinksWork } from './support/installed.ts'
 
 test('an installation from a git URL has the command, the client and the manual', async (t) => {
@@ -22,8 +23,18 @@ test('an installation from a git URL has the command, the client and the manual'
 
   const project = join(folder, 'project')
   mkdirSync(project)
-  const install = ['install', '--prefer-offline', '--no-audit', '--no-fund', `git+${pathToFileURL(repository)}`]
-  execFileSync('npm', install, { cwd: project, stdio: 'pipe', timeout: 600_000 })
+  const npm = await npmPackage('npm@12.2.3')
+  if ('missing' in npm) return t.skip(npm.missing)
+  const [, command] = /^npm (install .*?) git\+URL/m.exec(readFileSync(join(repoRoot, 'README.md'), 'utf8'))
+  const install = [
+    ...command.split(' '),
+    '--prefer-offline',
+    '--no-audit',
+    '--no-fund',
+    `git+${pathToFileURL(repository)}`,
+  ]
+  const env = { ...process.env, PATH: join(npm.modules, '.bin') + delimiter + process.env.PATH }
+  execFileSync('npm', install, { cwd: project, env, stdio: 'pipe', timeout: 600_000 })
 
   const installed = join(project, 'node_modules/rollcall')
   const [manifest, packed] = ['package.json', 'dist/package/package.json'].map((path) =>

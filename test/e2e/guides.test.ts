@@ -65,7 +65,7 @@ const OURS = {
   'rollcall run': 'exec rollcall run',
   'npx ': '',
   // git-install.test.ts runs this.
-  'npm install git+URL': '',
+  'npm install --allow-git=root git+URL': '',
 }
 
 /** Returns the blocks of code between the heading that starts so and the next heading. */

@@ -49,7 +49,7 @@ describe('section 4.4, onboarding and identity', () => {
         headers: { ...JSON_TYPE, ...(authorization === undefined ? {} : { Authorization: authorization }) },
       })
     assert.equal((await approve('state-of-a-login')).status, 401)
-    assert.equal((await approve('state-of-a-login', 'Bearer rca_guessed')).status, 403)
+    assert.equal((await approve('state-of-a-login', 'Bearer rca_guessed')).status, 401)
     assert.equal((await approve('', `Bearer ${adminToken}`)).status, 422)
     const reply = await approve('state-of-a-login', `Bearer ${adminToken}`)
     assert.equal(reply.status, 201, reply.text)
