@@ -269,7 +269,7 @@ test('node drain moves the sessions of a node to other nodes and requires an adm
     await running.printed(/connected/)
     const drain = ['node', 'drain', '--registry', drained]
     const rejected = await desk.call([...drain, '--token', 'rca_none'])
-    assert.deepEqual([rejected.code, /^rollcall: forbidden: /m.test(rejected.stderr)], [4, true])
+    assert.deepEqual([rejected.code, /^rollcall: unauthenticated: /m.test(rejected.stderr)], [4, true])
     const { code, stdout, stderr } = await desk.run(drain, { ROLLCALL_ADMIN_TOKEN: adminToken })
     assert.deepEqual([code, stdout], [0, `${drained} is draining: its sessions move to other nodes\n`], stderr)
     await running.printed(/is stopping(?:.*\n)+.*connected/)

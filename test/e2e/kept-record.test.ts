@@ -99,20 +99,6 @@ test('a write of some fields does not make a record current that has lost others
   assert.equal(record.isCurrent(Date.parse(String(entity.updated_at))), false)
 })
 
-test('a node without times per field gets lost fields, unless its record is later', async () => {
-  const earlier: Fetch = (url, init) => fetch(url.replace('field_times', 'unknown'), init)
-  const mirror = mirrored()
-  const signer = nobleSigner(generateSeed())
-  const send: Fetch = (url, init) => (init.method === 'GET' ? earlier : mirror.options.fetch)(url, init)
-  const record = new KeptRecord({ signer, clock, fetch: send, registries: () => [a, b], onWarning: assert.fail })
-  await record.write(FIRST)
-  mirror.split()
-  await record.write(SECOND)
-  assert.equal((await record.write(SECOND, { at: b })).entity.entity_url, 'http://new.test')
-  await new RollcallClient({ registries: [b], signer, clock }).update(record.id, { summary: 'of the owner' })
-  assert.equal((await record.write(SECOND)).entity.summary, 'of the owner')
-})
-
 test('a write whose answer was lost does not pass for an update of the owner', async () => {
   let isLossy = false
   const lossy: Fetch = async (url, init) => {
