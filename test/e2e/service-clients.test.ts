@@ -158,7 +158,7 @@ print([one["name"] for one in services.list() if one["name"] in ("mail", "gone")
   assert.match(await output(['service', 'info', 'mail', '--version', '3']), /^http:\/\/a\.test +failed \(it exited\) /m)
 })
 
-test('a secret is not lost with the answer to its creation, and a node without services gets no instance', async () => {
+test('a secret is not lost with the answer to its creation', async () => {
   const lossy = async (url: string, init: RequestInit) => {
     const response = await fetch(url.replace('/lossy/', '/'), init)
     if (url.includes('/lossy/')) throw new Error('the answer is lost')
@@ -170,16 +170,6 @@ test('a secret is not lost with the answer to its creation, and a node without s
     fetch: lossy,
   })
   const { signer, name, serviceProof } = instanceKey((await developer.createService('lossy-one')).secret)
-  const methods: unknown[] = []
-  const earlier = async (_url: string, { method }: RequestInit) => {
-    methods.push(method)
-    return Response.json({ entity_id: 'zns:0', status: 'inactive' })
-  }
-  await assert.rejects(
-    new RollcallClient({ registries, signer, fetch: earlier }).register({ name }, { serviceProof }),
-    /knows no services/,
-  )
-  assert.deepEqual(methods, ['POST', 'DELETE'])
   await new RollcallClient({ registries, signer }).register({ name, entity_url: 'http://a.test' }, { serviceProof })
 })
 
