@@ -31,7 +31,12 @@ const observe = async (t) => {
   const server = await serve({ '/': (_, response) => response.end() })
   const target = { ...targetOf({ name: 'web', url: server.url, protocol: 'http' }), refreshMs: Infinity }
   const [checks, readings, verdict, told] = [manualGate(), manualGate(), new Verdict(), []]
-  const shared = { clock: systemClock, checks, readings, defaults: { intervalMs: () => 20, refreshMs: 60_000 } }
+  const shared = {
+    clock: systemClock,
+    checks: checks.pass,
+    readings: readings.pass,
+    defaults: { intervalMs: () => 20, refreshMs: 60_000 },
+  }
   const observer = new Observer(target, shared, verdict, {
     logins: { target },
     onReading: () => told.push('reading'),
