@@ -12,8 +12,8 @@ const youngBytes = (): number => {
 const letGrow = (mayGrow: boolean): void => setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`)
 
 /**
- * Stands in for `--max-semi-space-size`, which a running process cannot set. On Node.js 24, the young generation of a busy process
- * otherwise takes 128 MiB. V8 doubles it after a collection, so it is told between collections whether it may do so again. Long work
+ * Stands in for `--max-semi-space-size`, which a running process cannot set. The young generation of a busy node
+ * otherwise takes 50 MiB more. V8 doubles it after a collection, so it is told between collections whether it may do so again. Long work
  * without a pause can therefore pass the limit, until V8 shrinks the space in a quiet moment.
  *
  * Returns a function that lifts the limit.
@@ -29,11 +29,8 @@ export const limitYoungGeneration = (mebibytes: number): (() => void) => {
   const observer = new PerformanceObserver(decide)
   observer.observe({ entryTypes: ['gc'] })
   decide()
-  // So little survives in a small space that waking other threads for its collection costs more than they save.
-  setFlagsFromString('--no-parallel-scavenge')
   return () => {
     observer.disconnect()
     letGrow(true)
-    setFlagsFromString('--parallel-scavenge')
   }
 }

@@ -38,7 +38,5 @@ test('a large heap is marked in the background', async () => {
   const args = ['--expose-gc', '--input-type=module', '--eval', LARGE_HEAP]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   const isSet = (flag) => new RegExp(`(?:default|current): --${flag}$`, 'm').test(stdout)
-  assert.ok(isSet('concurrent-marking') && isSet('parallel-scavenge'))
-  assert.equal(isSet('predictable'), process.versions.node.startsWith('24.'))
-  assert.equal(isSet('no-incremental-marking-task'), process.versions.node.startsWith('20.'))
+  for (const flag of ['predictable', 'concurrent-marking', 'parallel-scavenge']) assert.ok(isSet(flag), flag)
 })

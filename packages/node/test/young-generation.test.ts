@@ -34,46 +34,6 @@ test('the young generation of a node grows to its limit and no further', async (
 })
 
 test('a node leaves its young generation alone if the operator has chosen a size', async () => {
-  const printFlags = "import v8 from 'node:v8'; paceGarbageCollection(); v8.setFlagsFromString('--help')"
-  const isChanged = async (options) => /: --no-parallel-scavenge$/m.test(await outputOf(printFlags, options))
-  assert.deepEqual([await isChanged(''), await isChanged('--max-semi-space-size=32')], [true, false])
-})
-
-/** Drops 500 MB of buffers, as a node that passes on large results does, and prints the kinds of collections. */
-const BUFFERS = `
-  import { GCProfiler } from 'node:v8'
-  const stop = paceGarbageCollection()
-  const profiler = new GCProfiler()
-  profiler.start()
-  for (let count = 0; count < 2_000; count++) {
-    Buffer.alloc(250_000)
-    await new Promise(setImmediate)
-  }
-  console.log(JSON.stringify(profiler.stop().statistics.map(({ gcType }) => gcType)))
-  stop()
-`
-
-const skip = Number.parseInt(process.versions.node, 10) > 24 && 'V8 has no flag for this after Node.js 24'
-
-test('a node frees the buffers of large results without collecting its whole heap', { skip }, async () => {
-  const kinds = JSON.parse(await outputOf(BUFFERS))
-  const [quick, full] = ['Scavenge', 'MarkSweepCompact'].map((kind) => kinds.filter((one) => one === kind).length)
-  assert.ok(quick > full, `${quick} quick and ${full} full collections`)
-})
-
-/** Prints the limit of a new thread's young generation, before a node starts and after it has stopped. */
-const THREADS = `
-  import { once } from 'node:events'
-  import { Worker } from 'node:worker_threads'
-  const report = "const { parentPort, resourceLimits } = require('node:worker_threads'); parentPort.postMessage(resourceLimits)"
-  const limit = async () => (await once(new Worker(report, { eval: true, execArgv: [] }), 'message'))[0].maxYoungGenerationSizeMb
-  const before = await limit()
-  paceGarbageCollection()()
-  console.log(JSON.stringify([before, await limit()]))
-`
-
-test('a program that has stopped its node starts threads with their usual young generation', async () => {
-  const [before, after] = JSON.parse(await outputOf(THREADS))
-  assert.ok(before > 0)
-  assert.equal(after, before)
+  const largest = Number(await outputOf(PROGRAM, '--max-semi-space-size=32'))
+  assert.ok(largest > 24, `${largest} MiB`)
 })

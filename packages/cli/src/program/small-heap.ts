@@ -11,8 +11,4 @@ export const keepHeapSmall = (): void => {
   setFlagsFromString('--incremental-marking-soft-trigger=95')
   // Objects of the start live long, and V8 would put those of calls beside them in the old generation (decision 014).
   setFlagsFromString('--no-allocation-site-pretenuring')
-  // Optimizing the HTTP parser of `fetch` takes 10 to 20 MB that the process does not give back. In a running process of
-  // Node.js 24, the shorter `--liftoff-only` does nothing.
-  setFlagsFromString('--no-wasm-dynamic-tiering')
-  setFlagsFromString('--no-wasm-tier-up')
 }
