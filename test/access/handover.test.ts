@@ -233,7 +233,7 @@ for (const release of ['b0feae96', '0.2.0', '0.3.0', '0.4.0'])
       key = await stored.rekey('', { key })
       await (await node.handOver(key)).ready()
       await stored.refused('token mint --cluster --scope admin', { key: earlier }, /was replaced/)
-      await stored.refused('token list --cluster', { token: leavers }, /invalid admin token/)
+      await stored.refused('token list --cluster', { token: leavers }, /invalid token/)
     }
     await assertAnswers(node.url, answers)
     if (teamToken === undefined) return

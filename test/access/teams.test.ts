@@ -345,6 +345,6 @@ test('the log says which node did not answer', async () => {
   assert.equal(code, 5)
   assert.match(stdout, /at b$/m)
   assert.match(stderr, /no answer from c;/)
-  const partial = await cluster.command(`token revoke ${await payments()} --remove-entries`)
+  const partial = await cluster.command(`token revoke ${await payments()} --remove-instances`)
   assert.deepEqual([partial.code, /may have registered further instances/.test(partial.stderr)], [5, true])
 })

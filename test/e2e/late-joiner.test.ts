@@ -57,7 +57,6 @@ const EXPECTED = {
   inactive: ENTITIES - ACTIVE - DEREGISTERED,
   tombstones: DEREGISTERED,
   dormant: 0,
-  graves: 0,
 }
 
 test('S4: an empty node rejects requests until its first complete sync, which takes less than 5 s', async (t) => {

@@ -158,7 +158,7 @@ test('H3, W1: without its only watcher a service is unknown, stays routed for th
   )
 })
 
-test('W1: the entries of a watcher of release 0.2, which has no entity, still alert for it', async () => {
+test('W1: the entries of a watcher without an entity still alert for it', async () => {
   const world = await World.start(1)
   world.kill(await world.agent('shop', world.node(0), () => ({ observed_by: 'old' })))
   await world.pass(60)
@@ -299,7 +299,7 @@ test('W1: an entry that its watcher has not checked since its restart is reporte
   assert.match(told(world)[0].text, /^ledger is down: its watcher no longer checks it/)
 })
 
-test('H2: what a watcher of release 0.2 has left behind does not overrule a later one', async () => {
+test('H2: what a watcher without an entity has left behind does not overrule a later one', async () => {
   const world = await World.start(1)
   for (const reason of ['stopped', 'check_failed']) {
     const fields = () => ({ entity_url: 'http://127.0.0.1:1', observed_by: 'old' })

@@ -49,7 +49,7 @@ test('every setting is read by the node, the API or a module', () => {
   const sources = readRepo((path) => isReader.test(path))
     .map(({ text }) => text)
     .join('\n')
-  const unread = SETTINGS.flatMap((setting) => ('deprecated' in setting ? [] : [setting.key])).filter((key) => {
+  const unread = SETTINGS.map(({ key }) => key).filter((key) => {
     const [section, name] = splitKey(key)
     const property = propertyName(name)
     const member = `\\b(?:${section}|settings)\\.${property}\\b`

@@ -36,7 +36,7 @@ test('T4: agents that come and go in waves leave room, and the digests stay equa
         assert.deepEqual(transferred(), before)
         assert.ok(cluster.node(0).cluster().healthy)
       }
-      assert.equal(cluster.node(1).metrics.gauged('graves'), 120)
+      assert.equal(cluster.node(1).metrics.gauged('dormant_tombstones'), 120)
     },
     { ...FAST, entitiesMax: 60 },
   ))

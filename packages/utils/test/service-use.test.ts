@@ -30,6 +30,6 @@ test('only a connection that works makes the answer yes, and one that is not kno
   )
 })
 
-test('a node of an earlier release promises nothing about the caller', () => {
+test('an answer without `allowed` promises nothing about the caller', () => {
   assert.equal(useOf({ callable: true }, { isCaller: true }).kind, 'unknown')
 })

@@ -63,7 +63,7 @@ export class Conditions {
     if (is === 'stopped' || instance?.health.is === 'stopped') return { is: 'stopped', record, lastBeatMs }
     if (is === 'unknown' && entity.isNeglected)
       return { ...this.#silent(entity, lastBeatMs), cause: 'its watcher no longer checks it' }
-    // A watcher of release 0.2 has no entity, so that its end shows only in its entries.
+    // If an entry names no watcher, the end of that watcher shows only in the entry.
     if (is === 'starting' || (is === 'unknown' && entity.observed === 'vouched')) return { is, record, lastBeatMs }
     if (reason !== 'check_failed' && reason !== 'exited') return this.#silent(entity, lastBeatMs)
     return {

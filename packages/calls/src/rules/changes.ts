@@ -101,19 +101,15 @@ const teamNamed = ({ cluster }: Registry, { action, target }: Asked, given: stri
   return ok([{ item: allowItem(team, target.tools || ALL_TOOLS) }])
 }
 
-/** Also matches the empty version of a node that has not been heard yet. */
-const BEFORE_LASTING_IDS = /^(?:0\.[0-4]\.|$)/
-
 /**
- * Anybody can give a watcher any name, so the rule keeps an id. A name stands for the lasting id, unless a node would not know
- * that one and refuse all calls. An id is kept as it is given, so that setting a stored rule again does not widen it.
+ * Anybody can give a watcher any name, so the rule keeps an id. A name stands for the lasting id. An id is kept as it is
+ * given, so that setting a stored rule again does not widen it.
  */
 const watcherNamed = (registry: Registry, { action, target }: Asked, given: string): Result<readonly Item[]> => {
-  const { catalog, cluster, rules } = registry
+  const { catalog, rules } = registry
   const id = parseEntityId(given)
-  const hasOlderNode = cluster.view().nodes.some(({ version }) => BEFORE_LASTING_IDS.test(version))
   const lasting = (one: string): string => lastingIdOf(registry, one as EntityId) ?? one
-  const itemOf = (one: string): string => (one === id || (hasOlderNode && id === undefined) ? one : lasting(one))
+  const itemOf = (one: string): string => (one === id ? one : lasting(one))
   const adds = action === 'add_watchers'
   const known: readonly Item[] = adds
     ? catalog.watchers().map(({ entity, name }) => ({ item: itemOf(entity.id), note: name }))

@@ -34,7 +34,7 @@ const worldOf = (seed) => {
     pause: (msMax) => new Promise((resolve) => clock.schedule(random.below(msMax), resolve)),
   }
   world.web = httpServer(world)
-  world.watchers = [new Watcher(world, 1, true), new Watcher(world, 2, random.below(2) === 0)]
+  world.watchers = [new Watcher(world, 1), new Watcher(world, 2)]
   world.nodes = [new Node(world), new Node(world)]
   return world
 }

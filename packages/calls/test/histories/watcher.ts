@@ -8,7 +8,7 @@ import { localServer, TOOLS } from './server.ts'
 
 export const TEAM = 'payments'
 const SECRET = `\${caller.secret}`
-const CALLABLE = { allow: ['callers'], address: true, login: 'key' }
+const CALLABLE = { allow: ['callers'], address: true, envelope: true, login: 'key' }
 const TARGETS = [
   { name: 'web', address: 'http://127.0.0.1/mcp', forCallers: { headers: { 'x-key': SECRET }, env: {} } },
   { name: 'local', command: ['bank'], forCallers: { headers: {}, env: { KEY: SECRET } } },
@@ -24,10 +24,9 @@ export class Watcher {
   /** The functions that break the open requests, and their nodes. */
   #open = new Map()
 
-  /** @param envelope false makes nodes use the formats of release 0.4, so that the adapters of both sides take part. */
-  constructor(world, number, envelope) {
+  constructor(world, number) {
     const profile = {
-      callable: { ...CALLABLE, envelope },
+      callable: CALLABLE,
       tools: { hash: 'bank', text: JSON.stringify(TOOLS), count: 2 },
     }
     this.#world = world

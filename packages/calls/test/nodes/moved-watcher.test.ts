@@ -18,19 +18,19 @@ const answers = (name, pattern) =>
   )
 
 test('Q4: a rule by name survives a move, and one with the id of the old place names the cause', async (t) => {
-  const [{ url }, names] = [await server(), ['fresh', 'stored', 'mixed']]
+  const [{ url }, names] = [await server(), ['fresh', 'stored']]
   const follow = async (to) => to.want(names.map((name) => targetOf({ name, url, callable: true })))
   const startIn = (folder) => watch([], { name: 'east', sources: [{ name: `${folder}/services.yaml`, follow }] })
   const first = await startIn('/before')
   for (const name of names) await listed(name)
   const [{ entity }] = a.registry.catalog.watchers()
-  await command('service watchers payments/fresh east')
-  await command(`service watchers payments/stored ${entity.id}`)
+  // A member that has been down since this node started has no version.
   const view = a.registry.cluster.view()
-  const nodes = view.nodes.map((node) => ({ ...node, version: '0.4.0' }))
+  const nodes = view.nodes.map((node) => ({ ...node, version: '' }))
   t.mock.method(a.registry.cluster, 'view', () => ({ ...view, nodes }))
-  assert.match(await command('service watchers payments/mixed east'), new RegExp(entity.id))
+  await command('service watchers payments/fresh east')
   t.mock.restoreAll()
+  await command(`service watchers payments/stored ${entity.id}`)
 
   await first.stop()
   await startIn('/after')

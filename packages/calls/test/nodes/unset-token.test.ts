@@ -32,10 +32,10 @@ test('a search without a token mentions the token only if nothing fits', async (
 
 test('a placeholder gets the same status as any other wrong token', async () => {
   for (const token of ['mistyped', `\${ROLLCALL_TOKEN}`]) {
-    assert.equal((await fetch(`${a.url}/metrics`, { headers: { authorization: `Bearer ${token}` } })).status, 403)
+    assert.equal((await fetch(`${a.url}/metrics`, { headers: { authorization: `Bearer ${token}` } })).status, 401)
     const client = new RollcallClient({ registries: [a.url], token, signer: nativeSigner(randomBytes(32)) })
     await assert.rejects(client.register({ name: 'mine', entity_url: a.url }), {
-      http: 403,
+      http: 401,
     })
   }
 })

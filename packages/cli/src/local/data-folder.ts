@@ -1,7 +1,7 @@
 /** Configuration and data directory of a node on this machine. */
 
 import { parseEnv } from 'node:util'
-import { decodeText, readInputFile } from '@rollcall/identity/node'
+import { decodeText, encodingError, readInputFile } from '@rollcall/identity/node'
 import type { Config, NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import type { Context } from '../program/context.ts'
@@ -42,7 +42,9 @@ export const nodeEnvironment = async (
   const chosen = data ?? config ?? environment.ROLLCALL_NODE_DATA_DIR ?? environment.ROLLCALL_CONFIG
   if (chosen !== undefined) return environment
   try {
-    return { ...parseEnv(decodeText(readInputFile(file), { fatal: false }) ?? ''), ...environment }
+    const text = decodeText(readInputFile(file), { fatal: false })
+    if (text === undefined) throw encodingError(file)
+    return { ...parseEnv(text), ...environment }
   } catch (error) {
     // Most machines have no service, and only its user may read the file.
     if (error instanceof Error && 'code' in error) return environment

@@ -14,9 +14,10 @@ export interface KeptTunnelInit {
   readonly token: Token | undefined
   /** Makes it the tunnel for calls of the tools of this team. */
   readonly team?: DeveloperId
-  /** With `team`, the session has no HTTP/2. A request in it has a `Duplex`, and only the header `:path`. */
-  readonly isPlain?: boolean
-  /** Without `isPlain`, it gets a stream and the headers of `node:http2`. The declarations of this package need no types of Node.js. */
+  /**
+   * It gets a stream and the headers of `node:http2`, or with `team` a `Duplex` and only the header `:path`. The declarations of
+   * this package need no types of Node.js.
+   */
   onRequest(stream: object, headers: object): void
   /** `url` stands for the exposed port at the relay of that node. */
   readonly onOpen?: (url: string, registry: string) => void

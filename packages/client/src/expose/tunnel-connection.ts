@@ -29,7 +29,6 @@ export interface ConnectionInit {
   /** A managed team needs one. */
   readonly token?: string | undefined
   readonly team?: DeveloperId
-  readonly isPlain?: boolean
   readonly onRequest: OnRequest & OnPlainRequest
   /** `url` stands for the exposed port at the relay of this node. */
   readonly onOpen: (url: string) => void
@@ -78,7 +77,8 @@ export class TunnelConnection {
   }
 
   #onText(text: string, init: ConnectionInit, leave: (reason: string) => void): void {
-    const { id, signer, team, isPlain: plain, onRequest } = init
+    const { id, signer, team, onRequest } = init
+    const plain = team !== undefined
     const frame = parseJsonObject(text) ?? {}
     const node = typeof frame.node_id === 'string' ? parseNodeId(frame.node_id) : undefined
     init.onNodes(textsIn(frame.nodes))

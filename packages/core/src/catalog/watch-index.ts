@@ -15,7 +15,7 @@ import { instanceKeyOf } from '../ports/registry/observed.ts'
 export interface Watch {
   /** A watcher sends its beats. */
   readonly isObserved: boolean
-  /** Absent for the entries of a watcher of release 0.2. */
+  /** Absent if the record has `observed_by` without `watcher_proof`. */
   readonly watcher: EntityId | undefined
   readonly verdict: Verdict | undefined
   /** When its verdict was removed, because its check passed. */

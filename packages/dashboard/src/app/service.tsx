@@ -145,7 +145,7 @@ export const ServicePage = ({ id }: { id: string }) => {
 }
 
 const OwnEntry = ({ service: { calls, developer_handle: team, name, instances } }: { service: ServiceDetail }) => {
-  if (calls === undefined || team === undefined || !instances.some(({ callable }) => callable?.address)) return null
+  if (calls === undefined || team === undefined || !instances.some(({ callable }) => callable)) return null
   const server = {
     name: entryNameOf(instances[0]?.labels?.['rollcall.name'] ?? name),
     url: serviceUrlOf(NODE_URL, team, name),

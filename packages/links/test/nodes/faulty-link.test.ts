@@ -191,7 +191,7 @@ test('X4: a link whose filter is invalid is asked for every search', async () =>
   }
 })
 
-test('X4: a link of an older release is never skipped, and each answer says that it is missing', async () => {
+test('X4: a link that serves no filter is never skipped, and each answer says that it is missing', async () => {
   const old = await startRelay(behind)
   old.onFilter = answering(404, '{"error":"not_found"}')
   old.onSearch = old.onFilter
@@ -199,7 +199,7 @@ test('X4: a link of an older release is never skipped, and each answer says that
   try {
     const { complete, links } = await node.search('name=bank')
     assert.deepEqual([complete, links.skipped], [false, []])
-    assert.match(links.failed[0].reason, /older release/)
+    assert.match(links.failed[0].reason, /does not serve links/)
     await until(30_000, 'several attempts', async () => old.filterAnswers.length > 2)
     assert.equal(node.log.lines.filter(({ message }) => message.includes('filter of a link')).length, 1)
     assert.equal(node.metrics.gauged('link_up', { link: 'old' }), 0)

@@ -57,7 +57,6 @@ export class CallTunnels {
     return new KeptTunnel({
       ...owner,
       team,
-      isPlain: true,
       registries: registries(),
       token: owner.token ?? token,
       onProblem: (problem) => warn(`calls of tools have ${problem}`),
