@@ -9,6 +9,7 @@ const MODULE = new URL('../dist/garbage-collection.js', import.meta.url)
 const PROGRAM = `
   import { getHeapSpaceStatistics } from 'node:v8'
   const stop = paceGarbageCollection()
+  allocateYoung()
   const kept = new Array(200_000)
   let most = 0
   for (let count = 0; count < 5_000_000; count++) {
@@ -23,7 +24,11 @@ const PROGRAM = `
 `
 
 const outputOf = async (program, NODE_OPTIONS = '') => {
-  const args = ['--input-type=module', '--eval', `import { paceGarbageCollection } from '${MODULE}'\n${program}`]
+  const args = [
+    '--input-type=module',
+    '--eval',
+    `import { allocateYoung, paceGarbageCollection } from '${MODULE}'\n${program}`,
+  ]
   return (await promisify(execFile)(process.execPath, args, { env: { NODE_OPTIONS } })).stdout
 }
 
