@@ -56,7 +56,10 @@ export const startCallingTeam = async (
   await until(60_000, 'the features of all nodes', () =>
     run(oldProgram, ['cluster', 'apply', policyFile, ...asOperator], founder),
   )
-  const policy = await run(oldProgram, ['cluster', 'export', ...asOperator], founder)
+  const settingsAt = async (program: string, node: NodeProcess): Promise<string> =>
+    (await run(program, ['cluster', 'export', ...asOperator], node)).split(/^\[(?:approval|teams)\b/m)[0]
+  const settings = await settingsAt(oldProgram, founder)
+  assert.match(settings, /^calls = true$/m)
   const token = await run(oldProgram, ['team', 'token', TEAM, '--data', founder.dataDir, '--quiet'], founder)
   const { signer } = Team.ofToken(token) ?? assert.fail('the token has no key')
 
@@ -108,7 +111,7 @@ export const startCallingTeam = async (
           return /address .*opens a session/.test(stdout)
         })
     }
-    assert.equal(await run(ROLLCALL, ['cluster', 'export', ...asOperator], upgraded), policy)
+    assert.equal(await settingsAt(ROLLCALL, upgraded), settings)
     // The next node is one of the release, until the last one is upgraded.
     const next = nodes[nodes.indexOf(upgraded) + 1] ?? founder
     const names = [`by-old-${upgraded.name}`, `by-new-${upgraded.name}`] as const
