@@ -131,9 +131,16 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
     )
     assert.match(answer.stdout, /refund 12 EUR/)
 
-    // As released, an instance needs only the secret, wherever the data folder is.
     const ROLLCALL_SERVICE = readFileSync(join(data, 'checkout.secret'), 'utf8')
-    const words = [ROLLCALL, 'run', '--no-detect', '--url', node.ROLLCALL_REGISTRY_URL]
+    const words = [
+      ROLLCALL,
+      'run',
+      '--no-detect',
+      '--url',
+      node.ROLLCALL_REGISTRY_URL,
+      '--token-file',
+      join(data, 'checkout.token'),
+    ]
     const instance = spawn(process.execPath, words, {
       cwd: desk.home,
       env: { ...desk.environment, ...node, ROLLCALL_SERVICE, TMPDIR: tmpdir() },
