@@ -178,7 +178,10 @@ test('one token cannot take all places, and a caller without a session moves to 
     await caller.call('busy:session')
     if (replicas[0].ran.length > before) callers.push({ ...caller, token })
   }
-  const hold = ({ call }) => Array.from({ length: 128 }, () => call('busy:wait', {}))
+  // On a busy machine, the node refuses a part of such a burst without running it.
+  const wait = (call) =>
+    call('busy:wait', {}).catch((error) => (/"overloaded"/.test(error.message) ? wait(call) : Promise.reject(error)))
+  const hold = ({ call }) => Array.from({ length: 128 }, () => wait(call))
   const held = hold(callers[0])
   await eventually('the calls of one', () => replicas[0].waiting.size === 128)
   assert.match(await callers[0].text('busy:session'), /^rate_limited: this caller has 128/)
