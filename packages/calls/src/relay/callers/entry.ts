@@ -123,12 +123,8 @@ export class Entry {
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
 /** Node.js has already refused conflicting lengths. */
-const framingProblem = (
-  { request: { headers, method }, isUpgrade }: Exchange,
-  bytesMax: number,
-): Failure | undefined => {
+const framingProblem = ({ request: { headers }, isUpgrade }: Exchange, bytesMax: number): Failure | undefined => {
   const { 'transfer-encoding': encoding, 'content-length': length } = headers
-  if (method === 'CONNECT') return fail('method_not_allowed', 'method CONNECT not allowed: the relay is not a proxy')
   if (encoding !== undefined && encoding.toLowerCase() !== 'chunked')
     return fail('malformed', 'unsupported Transfer-Encoding: expected chunked')
   if (isUpgrade && (encoding ?? length) !== undefined && length !== '0')

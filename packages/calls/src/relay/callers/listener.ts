@@ -1,12 +1,16 @@
 /** The HTTP server of the relay. */
+
 import { createServer, type RequestListener, type Server, ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { AddressCounts, isWebSocketHandshake, requestIdOf, writeFailure } from '@rollcall/http'
+import type { Failure } from '@rollcall/protocol'
 import { fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
 import { Exchange } from './exchange.ts'
+import { NO_PROXY } from './target.ts'
 
 const HEADERS_MS = 10_000
 /** Longer than load balancers keep idle connections, so that they never send a request on one that is closing. */
@@ -24,6 +28,8 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
     connectionsCheckingInterval: 1_000,
     keepAliveTimeout: KEEP_ALIVE_MS,
   }
+  const refuse = (socket: Duplex, failure: Failure, requestId: string): void =>
+    writeFailure(socket, failure, { requestId, nowMs: clock.wallMs(), headers: { [HEADER.error]: failure.code } })
   const onRequest: RequestListener = (request, response) =>
     onExchange(new Exchange(request, response, { requestId: requestIdOf(request, random), isUpgrade: false }))
   const server: Server =
@@ -53,6 +59,12 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
     socket.on('drain', () => response.emit('drain'))
     onExchange(new Exchange(request, response, { requestId: requestIdOf(request, random), isUpgrade: true }))
   })
+  // Node never passes this method to `onRequest`, and without a listener it closes the connection without a word.
+  server.on('connect', (request, socket) => {
+    socket.on('error', ignoreError)
+    if (Reflect.get(socket, '_httpMessage')) return void socket.destroy()
+    refuse(socket, NO_PROXY, requestIdOf(request, random))
+  })
   server.on('clientError', (error: Error & { code?: string; reason?: string }, socket) => {
     const running: ServerResponse | undefined = Reflect.get(socket, '_httpMessage')
     if (!socket.writable || running?.headersSent || error.code === 'ECONNRESET') return void socket.destroy()
@@ -60,8 +72,7 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
       error.code === 'ERR_HTTP_REQUEST_TIMEOUT'
         ? fail('timeout', `the headers did not arrive within ${HEADERS_MS / 1000} s`)
         : fail('malformed', `invalid HTTP request: ${error.reason ?? error.code}`)
-    const answer = { requestId: 'none', nowMs: clock.wallMs(), headers: { [HEADER.error]: failure.code } }
-    writeFailure(socket, failure, answer)
+    refuse(socket, failure, 'none')
   })
   return server
 }

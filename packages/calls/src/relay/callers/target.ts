@@ -1,5 +1,7 @@
 /** Reads from the host and path of a request whom it calls (R1). */
+
 import type { IncomingMessage } from 'node:http'
+import type { Failure } from '@rollcall/protocol'
 import {
   fail,
   isLoopback,
@@ -36,7 +38,7 @@ const HANDLE = /^[a-z0-9][\w.-]{0,127}$/i
 /** A name such as `Sea Level` is percent-encoded. */
 const NAME = /^[a-z0-9%][\w.%+-]{0,1023}$/i
 
-const NO_PROXY = fail(
+export const NO_PROXY: Failure = fail(
   'malformed',
   'the target of the request is neither a path nor a URL of this relay; the relay is not a proxy',
 )
