@@ -1,14 +1,15 @@
 /** Connects the parts, runs their timer, and implements the port for the API. */
 
+import { isOperator, type Principal } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import type { Alerts, DeliveryView, Mute, ReceiverView } from './api/views.ts'
-import { typeOf } from './event-types.ts'
+import { KEY_PREFIX, TOKEN_PREFIX, typeOf } from './event-types.ts'
 import { byImportance, sentenceOf } from './formats/message.ts'
 import type { AlertsInit, ReceiverSettings } from './init.ts'
 import { Exchange, SILENT_MS } from './ledger/exchange.ts'
 import { byTime, Ledger } from './ledger/ledger.ts'
 import { LedgerStore } from './ledger/ledger-store.ts'
-import type { Delivery, MutePeriod } from './ledger/rows.ts'
+import type { AlertEvent, Delivery, MutePeriod } from './ledger/rows.ts'
 import { receiversOf } from './send/receiver.ts'
 import { Sender } from './send/sender.ts'
 import { Watcher } from './watch/watcher.ts'
@@ -112,22 +113,22 @@ export class AlertService implements Alerts {
     }))
   }
 
-  deliveries(limit: number): readonly DeliveryView[] {
+  deliveries(limit: number, reader: Principal): readonly DeliveryView[] {
     const newest = [...this.#ledger.deliveries()].sort((a, b) => byTime(b, a)).slice(0, limit)
-    return newest.map((delivery) => this.#view(delivery))
+    return newest.map((delivery) => this.#view(delivery, (event) => maySee(reader, event)))
   }
 
   mutes(): readonly Mute[] {
     return this.#ledger.mutesAt(this.#init.clock.wallMs())
   }
 
-  async mute(serviceId: string, { name, forMs, reason }: Parameters<Alerts['mute']>[1]): Promise<Mute> {
+  async mute(serviceId: string, { forMs, ...told }: Parameters<Alerts['mute']>[1]): Promise<Mute> {
     let fromMs = Math.floor(this.#init.clock.wallMs())
     // The start is part of the key, and of two rows with one key the shorter wins.
     while (this.#ledger.hasMute(serviceId, fromMs)) fromMs++
     const starts = this.#endMutes(serviceId, fromMs).map((one) => one.sinceMs ?? one.fromMs)
     const since = starts.length > 0 && { sinceMs: Math.min(fromMs, ...starts) }
-    const mute = { kind: 'mute', serviceId, name, reason, fromMs, untilMs: fromMs + forMs, ...since } as const
+    const mute = { kind: 'mute', serviceId, ...told, fromMs, untilMs: fromMs + forMs, ...since } as const
     this.#ledger.merge(mute)
     await this.#share()
     return mute
@@ -193,8 +194,10 @@ export class AlertService implements Alerts {
     return mutes
   }
 
-  #view({ id, receiverName, state, attempts, nodeName, atMs, nextMs, error, eventIds }: Delivery): DeliveryView {
-    const events = byImportance(eventIds.flatMap((one) => this.#ledger.event(one) ?? [])).slice(0, EVENTS_SHOWN)
+  #view(delivery: Delivery, isShown: (event: AlertEvent) => boolean = () => true): DeliveryView {
+    const { id, receiverName, state, attempts, nodeName, atMs, nextMs, error, eventIds } = delivery
+    const all = eventIds.flatMap((one) => this.#ledger.event(one) ?? [])
+    const events = byImportance(all.filter(isShown)).slice(0, EVENTS_SHOWN)
     return {
       id,
       receiver: receiverName,
@@ -214,3 +217,9 @@ export class AlertService implements Alerts {
     }
   }
 }
+
+/** The id and the end of a token concern only admins and its teams. */
+const maySee = (reader: Principal, { subject, team, otherTeams = [] }: AlertEvent): boolean =>
+  !(subject.startsWith(TOKEN_PREFIX) || subject.startsWith(KEY_PREFIX + TOKEN_PREFIX)) ||
+  isOperator(reader) ||
+  reader.teams.some((own) => own === team || otherTeams.includes(own))

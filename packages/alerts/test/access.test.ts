@@ -7,6 +7,7 @@ import { eventsOf, receiver, World } from './world.ts'
 
 const ownWith = (read, log) => ({
   settings: parsePolicySettings(JSON.stringify({ access: { read }, log })),
+  unset: [],
   keysInFiles: [],
 })
 

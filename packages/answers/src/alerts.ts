@@ -24,6 +24,7 @@ export const MuteSchema = Type.Object({
   reason: Type.String(),
   since: Time,
   until: Time,
+  by_admin: Type.Optional(Type.Boolean({ description: 'True if only an admin can end or replace it.' })),
 })
 
 export const AlertsSchema = Type.Object({

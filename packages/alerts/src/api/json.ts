@@ -15,10 +15,11 @@ export const deliveryJson = (view: DeliveryView): Static<typeof DeliverySchema> 
   }
 }
 
-export const muteJson = ({ serviceId, name, reason, fromMs, untilMs }: Mute): Static<typeof MuteSchema> => ({
+export const muteJson = ({ serviceId, name, reason, fromMs, untilMs, isOfAdmin }: Mute): Static<typeof MuteSchema> => ({
   service_id: serviceId,
   name,
   reason,
   since: isoTime(fromMs),
   until: isoTime(untilMs),
+  ...(isOfAdmin && { by_admin: true }),
 })

@@ -37,6 +37,8 @@ const onBehalf = async <T>(
       scope: 'admin',
       or_team: registry.cluster.teams.get(team) !== undefined,
     })
+  if (!allows(principal, 'admin') && alerts.mutes().some(({ serviceId, isOfAdmin }) => serviceId === id && isOfAdmin))
+    return fail('forbidden', `an admin has muted ${name}, so only an admin can change that`, { scope: 'admin' })
   const result = await work()
   log.info(`alerts ${action}d`, { ...loggedCaller(request), id, detail })
   registry.audit.record({ action, subject: id, team, name: service?.name ?? name, detail }, requestContext(request))
@@ -90,7 +92,7 @@ export const alertRoutes = (current: () => Alerts | undefined, isEdge: boolean):
         return ok({
           receivers: alerts?.receivers() ?? [],
           mutes: alerts?.mutes().map(muteJson) ?? [],
-          deliveries: alerts?.deliveries(query.limit).map(deliveryJson) ?? [],
+          deliveries: alerts?.deliveries(query.limit, call.request.principal).map(deliveryJson) ?? [],
         })
       },
     }),
@@ -133,9 +135,10 @@ export const alertRoutes = (current: () => Alerts | undefined, isEdge: boolean):
           const found = await findMutable(call.context.registry, call.params.id)
           if (!found.ok) return found
           const { id, name } = found.value
+          const isOfAdmin = allows(call.request.principal, 'admin')
           const detail = `for ${seconds} s${reason && `: ${reason}`}`
           return onBehalf(call, alerts, found.value, { action: 'mute', detail }, async () =>
-            muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason })),
+            muteJson(await alerts.mute(id, { name, forMs: 1_000 * seconds, reason, isOfAdmin })),
           )
         }),
     }),

@@ -1,4 +1,5 @@
 /** Alerts as their routes call them. Only a full node with receivers has them. */
+import type { Principal } from '@rollcall/core'
 import type { FormatName } from '../formats/formats.ts'
 
 export const MUTE_MAX_MS: number = 30 * 86_400_000
@@ -7,12 +8,12 @@ export const MUTE_REASON_CHARS_MAX = 200
 export interface Alerts {
   /** Returns the receivers of this node. */
   receivers(): readonly ReceiverView[]
-  /** Returns the latest deliveries of all nodes, newest first. */
-  deliveries(limit: number): readonly DeliveryView[]
+  /** Returns the latest deliveries of all nodes, newest first, with the events that this reader may see. */
+  deliveries(limit: number, reader: Principal): readonly DeliveryView[]
   /** Returns the mutes that have not ended. */
   mutes(): readonly Mute[]
   /** Replaces the mute of a service. Resolves when the reachable nodes have it, and it is stored or the store has failed. */
-  mute(service: string, of: { readonly name: string; readonly forMs: number; readonly reason: string }): Promise<Mute>
+  mute(service: string, of: Pick<Mute, 'name' | 'reason' | 'isOfAdmin'> & { readonly forMs: number }): Promise<Mute>
   /** Resolves with false if the service was not muted. */
   unmute(service: string): Promise<boolean>
   /** Returns true while changes are only in memory, because the store fails. */
@@ -60,4 +61,5 @@ export interface Mute {
   readonly reason: string
   readonly fromMs: number
   readonly untilMs: number
+  readonly isOfAdmin?: boolean
 }

@@ -89,6 +89,8 @@ const MuteRow = Type.Object({
   untilMs: Ms,
   /** Start of the first mute, if this one replaced another. */
   sinceMs: Type.Optional(Ms),
+  /** The team of the service can neither end nor replace it. */
+  isOfAdmin: Type.Optional(Type.Boolean()),
 })
 
 /** Time at which the first node had this receiver. It gets nothing earlier. */

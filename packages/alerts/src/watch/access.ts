@@ -69,7 +69,7 @@ export class AccessRisks {
   }
 }
 
-/** Every reader sees alerts, so this leaves out the note. */
+/** The receivers of a team get this too, so it leaves out the note. */
 const describeToken = (scene: Scene, { id, expiresAtMs = 0, teams: [team, ...others] }: ClusterToken): Description => ({
   name: `token ${id}`,
   ...ownership(scene, team, []),

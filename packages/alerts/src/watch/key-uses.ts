@@ -92,7 +92,7 @@ function* usesIn(decisions: readonly SignedDecision[]): Generator<readonly [stri
   const hasHandedPolicy = decisions.some(({ rekey }) => rekey !== undefined && rekey.earlierPolicies.length > 0)
   for (const { id, grant, policy, rekey } of decisions) {
     if (grant?.scopes.includes('admin')) {
-      // Every reader sees alerts, so this leaves out the note.
+      // A thief of the key would choose the note, so this leaves it out.
       const token = tokenIdOf(grant.sha256)
       const cause = `has a new admin token, ${token}${grant.replaces ? `, which replaces ${grant.replaces.id}` : ''}`
       yield [`${KEY_PREFIX}token:${token}`, { reason: 'admin_token', name: `token ${token}`, cause }]

@@ -36,7 +36,7 @@ export const Mute = ({ id, team, version }: { id: string; team: string; version:
           <bdi>{mute.reason}</bdi>
         </p>
       )}
-      {isAdmin() || actsFor(team) ? (
+      {isAdmin() || (actsFor(team) && !mute?.by_admin) ? (
         <form onSubmit={onSubmit}>
           <button type="submit" disabled={isRunning}>
             {mute === undefined ? 'Mute alerts' : 'Unmute'}
@@ -63,7 +63,8 @@ export const Mute = ({ id, team, version }: { id: string; team: string; version:
       ) : (
         <details>
           <summary>
-            Log in as one of its team or as an admin to {mute === undefined ? 'mute' : 'unmute'} its alerts
+            Log in as {mute?.by_admin ? 'an admin' : 'one of its team or as an admin'} to{' '}
+            {mute === undefined ? 'mute' : 'unmute'} its alerts
           </summary>
           <LoginForm label="Token" />
         </details>

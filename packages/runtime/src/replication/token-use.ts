@@ -7,6 +7,7 @@ const DAY_MS = 86_400_000
 const IN_USE_MS = DAY_MS
 const NAMED_MAX = 20
 const MINTED_SHARE = 0.8
+const ADMIN_EXPIRES = 'an admin token is in use and expires soon; `rollcall token list --cluster` shows which one'
 
 export class TokenUse {
   readonly #state: RegistryState
@@ -47,10 +48,11 @@ export class TokenUse {
   warnings(): readonly ClusterWarning[] {
     const { decisions, self } = this.#state
     const { tokens, teams } = decisions
-    // Every reader sees warnings, so they leave out the note.
+    // Every reader sees warnings, so they leave out the note, and say nothing about a token of an admin.
     const warnings = this.expiringHere()
       .slice(0, NAMED_MAX)
-      .map(({ id, expiresAtMs = 0, teams: [first] }): ClusterWarning => {
+      .map(({ id, expiresAtMs = 0, teams: [first], scopes }): ClusterWarning => {
+        if (scopes.includes('admin')) return { kind: 'token_expiring', nodes: [self], text: ADMIN_EXPIRES }
         const team = teams.get(first)
         const text = `the token ${id}${team ? ` of the team ${team.name}` : ''} is in use and expires at ${new Date(expiresAtMs).toISOString()}; replace it, then revoke it`
         return { kind: 'token_expiring', nodes: [self], text }
