@@ -1,23 +1,27 @@
-# Three nodes on one machine, and the MCP servers of a demo shop: inventory, shipping, and demo/checkout with three instances.
+# Three nodes on one machine. The cluster is closed: nobody reads or registers without a token.
 #
 #   docker compose up
-#   docker compose exec node-a rollcall call inventory list_products
-#   docker compose kill checkout-2      the dashboards show it as suspect within seconds
+#   docker compose exec node-a rollcall dashboard       prints a link that logs you in
+#   docker compose run --rm -T setup team create NAME   any command that needs the cluster key
 #
-# Each node has its own store on its own volume. They share only the cluster key. The APIs and dashboards are at
+# Each node has its own store on its own volume, and only the service `setup` has the cluster key. The APIs and dashboards are at
 # http://127.0.0.1:8081, :8082 and :8083, and the relay at :8181 to :8183. `docker compose down` stops everything and keeps
 # the volumes, `docker compose down -v` also removes them.
 #
+# `docker compose --profile demo up` also starts the MCP servers of a shop: inventory, shipping, and demo/checkout with three instances.
+#
+#   docker compose exec node-a rollcall call inventory list_products
+#   docker compose kill checkout-2                      the dashboards show it as suspect within seconds
+#
 # `docker compose --profile observability up` also starts Prometheus at http://127.0.0.1:9090 and Grafana at
 # http://127.0.0.1:3000, with the alerts and the dashboard in deploy/.
-#
-# With deploy/compose/keyless.yml, running nodes do not see the cluster key.
 #
 # To register other containers by their labels, add the watcher of docs/fleet.md. It needs the socket of the engine.
 #
 # Works with compose v2 and with docker-compose 1.29.
 
-# For every container: its log has at most 30 MB, and only its volumes and /tmp are writable.
+# For every container: its log has at most 30 MB, and only its volumes and /tmp are writable. The driver is named because
+# `setup` prints tokens, which must not go to a default such as syslog. `run --rm` deletes that log.
 x-container: &container
   image: ${ROLLCALL_IMAGE:-rollcall:local}
   restart: unless-stopped
@@ -35,6 +39,9 @@ x-node: &node
   mem_limit: ${ROLLCALL_MEMORY:-2g}
   # A large node needs more than the default of 10 seconds to save its search index.
   stop_grace_period: 1m
+  depends_on:
+    setup:
+      condition: service_completed_successfully
 
 # Settings of all nodes. Those without a value come from the shell or from a file .env, if they are set there.
 # docs/company.md explains them.
@@ -49,6 +56,8 @@ x-settings: &settings
   ROLLCALL_ACCESS_DASHBOARD_CLIENT_ID:
   ROLLCALL_REGISTRATION_POLICY:
   ROLLCALL_SECURITY_ZYND_SIGNATURES:
+  ROLLCALL_SECURITY_CORS_ORIGINS:
+  ROLLCALL_CARDS_ALLOW_PRIVATE_ADDRESSES:
   ROLLCALL_LOG_CALLS:
   ROLLCALL_ALERTS_WEBHOOK_URL:
   ROLLCALL_ALERTS_WEBHOOK_SECRET:
@@ -56,21 +65,23 @@ x-settings: &settings
   ROLLCALL_LINKS_REGISTRIES:
   ROLLCALL_SEARCH_MODEL:
 
-# The demo needs a token with the scope register if ROLLCALL_REGISTRATION_POLICY is token.
+# `demo-token` saves a token for the demo, unless you give it one.
 x-token: &token
   ROLLCALL_TOKEN: ${ROLLCALL_DEMO_TOKEN:-}
+  ROLLCALL_TOKEN_FILE: /demo/token
 
 # container.js serves the tools of the demo on a port, and runs `rollcall` with its other arguments. For a server of your
 # own, write `rollcall run --url URL -- COMMAND`.
 x-agent: &agent
   <<: *container
+  profiles: [demo]
   entrypoint: ["sh", "-c"]
   # The health check of the image is for nodes.
   healthcheck:
     disable: true
   depends_on:
-    node-a:
-      condition: service_healthy
+    demo-token:
+      condition: service_completed_successfully
 
 x-instance: &instance
   <<: *agent
@@ -78,14 +89,15 @@ x-instance: &instance
     checkout-owner:
       condition: service_completed_successfully
   # An instance needs only the secret. The demo shares the volume of the owner for it; pass it as a variable instead.
-  volumes: ["checkout:/data:ro"]
+  volumes: ["checkout:/data:ro", "demo-token:/demo:ro"]
   command:
     - ROLLCALL_SERVICE=$$(cat /data/secret) exec node /app/packages/cli/dist/dev/container.js checkout 7003
       run --url http://$$(hostname):7003/mcp --check auto --category demo
 
 services:
-  node-a:
-    <<: *node
+  # Creates the cluster key at the first start, admits the nodes, passes a handover on to them, and ends.
+  setup:
+    <<: *container
     build:
       context: .
       dockerfile: deploy/Dockerfile
@@ -94,57 +106,79 @@ services:
         NPM_CONFIG_REGISTRY: ${NPM_CONFIG_REGISTRY:-}
         # Set it to 1 if you set ROLLCALL_SEARCH_MODEL.
         ONNX_RUNTIME: ${ONNX_RUNTIME:-}
+    restart: "no"
+    command: [cluster, init, /nodes/a, /nodes/b, /nodes/c]
+    environment:
+      ROLLCALL_NODE_DATA_DIR: /cluster
+      ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
+    volumes: ["cluster:/cluster", "node-a:/nodes/a", "node-b:/nodes/b", "node-c:/nodes/c"]
+    healthcheck:
+      disable: true
+
+  node-a:
+    <<: *node
     hostname: node-a
     environment:
       <<: *settings
+      ROLLCALL_BROWSER_URL: http://127.0.0.1:${ROLLCALL_PORT_A:-8081}
       ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_A:-8181}
     ports:
       - "127.0.0.1:${ROLLCALL_PORT_A:-8081}:8080"
       - "127.0.0.1:${ROLLCALL_PORT_RELAY_A:-8181}:8090"
       # For nodes on other machines. Each needs an invitation:
-      # docker compose exec node-a rollcall cluster invite --address ADDRESS-OF-THIS-MACHINE
+      # docker compose run --rm -T setup cluster invite --address ADDRESS-OF-THIS-MACHINE
       - "${ROLLCALL_MESH_PORT:-9001}:9001"
     volumes:
       - node-a:/data
-      - cluster:/cluster
       - ./deploy/config/node-a.toml:/etc/rollcall/node.toml:ro
 
   node-b:
     <<: *node
     hostname: node-b
-    # Ensures that the image is built first. The nodes can start in any order.
-    depends_on: [node-a]
     environment:
       <<: *settings
+      ROLLCALL_BROWSER_URL: http://127.0.0.1:${ROLLCALL_PORT_B:-8082}
       ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_B:-8182}
     ports:
       - "127.0.0.1:${ROLLCALL_PORT_B:-8082}:8080"
       - "127.0.0.1:${ROLLCALL_PORT_RELAY_B:-8182}:8090"
     volumes:
       - node-b:/data
-      - cluster:/cluster
       - ./deploy/config/node-b.toml:/etc/rollcall/node.toml:ro
 
   node-c:
     <<: *node
     hostname: node-c
-    # Ensures that the image is built first. The nodes can start in any order.
-    depends_on: [node-a]
     environment:
       <<: *settings
+      ROLLCALL_BROWSER_URL: http://127.0.0.1:${ROLLCALL_PORT_C:-8083}
       ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_C:-8183}
     ports:
       - "127.0.0.1:${ROLLCALL_PORT_C:-8083}:8080"
       - "127.0.0.1:${ROLLCALL_PORT_RELAY_C:-8183}:8090"
     volumes:
       - node-c:/data
-      - cluster:/cluster
       - ./deploy/config/node-c.toml:/etc/rollcall/node.toml:ro
+
+  # Creates the token of the demo at its first start, and ends.
+  demo-token:
+    <<: *agent
+    restart: "no"
+    depends_on:
+      node-a:
+        condition: service_healthy
+    volumes: ["cluster:/cluster:ro", "demo-token:/demo"]
+    environment:
+      GIVEN: ${ROLLCALL_DEMO_TOKEN:-}
+      ROLLCALL_NODE_DATA_DIR: /cluster
+      ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
+    command:
+      - test -n "$$GIVEN" -o -s /demo/token || rollcall token mint --cluster --scope search,register --note demo -q > /demo/token
 
   # An agent creates its key at the first start and keeps it on its volume.
   demo-agent-1:
     <<: *agent
-    volumes: ["demo-agent-1:/data"]
+    volumes: ["demo-agent-1:/data", "demo-token:/demo:ro"]
     environment:
       <<: *token
       ROLLCALL_KEY: /data/key.json
@@ -156,7 +190,7 @@ services:
 
   demo-agent-2:
     <<: *agent
-    volumes: ["demo-agent-2:/data"]
+    volumes: ["demo-agent-2:/data", "demo-token:/demo:ro"]
     environment:
       <<: *token
       ROLLCALL_KEY: /data/key.json
@@ -170,7 +204,7 @@ services:
   checkout-owner:
     <<: *agent
     restart: "no"
-    volumes: ["checkout:/data"]
+    volumes: ["checkout:/data", "demo-token:/demo:ro"]
     environment:
       <<: *token
       ROLLCALL_KEY: /data/key.json
@@ -241,6 +275,7 @@ volumes:
   node-a:
   node-b:
   node-c:
+  demo-token:
   demo-agent-1:
   demo-agent-2:
   checkout:

@@ -45,9 +45,9 @@ ENV NODE_ENV=production \
 WORKDIR /app
 COPY --from=build /app ./
 COPY deploy/config/image.toml /etc/rollcall/node.toml
-# A new volume gets the owner of the folder at which it is first mounted. /nodes is for deploy/compose/keyless.yml.
+# A new volume gets the owner of the folder at which it is first mounted. /nodes and /demo are for docker-compose.yml.
 RUN ln -s /app/dist/package/bin/rollcall.js /usr/local/bin/rollcall \
-  && install -d -o node -g node /data /cluster /nodes/a /nodes/b /nodes/c
+  && install -d -o node -g node /data /cluster /demo /nodes/a /nodes/b /nodes/c
 USER node
 VOLUME /data
 # 8080: API and heartbeat sockets. 9001: other nodes.

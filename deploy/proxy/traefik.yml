@@ -16,6 +16,14 @@ http:
       rule: Host(`registry.example.org`)
       service: rollcall
       tls: {}
+    # The clients of Zynd have their token in these URLs, so they stay out of the logs and traces that you may turn on.
+    rollcall-zynd:
+      rule: Host(`registry.example.org`) && (PathPrefix(`/t/`) || Path(`/onboard`))
+      service: rollcall
+      tls: {}
+      observability:
+        accessLogs: false
+        tracing: false
   services:
     rollcall:
       loadBalancer:

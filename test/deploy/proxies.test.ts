@@ -1,7 +1,9 @@
 /** Runs the examples for reverse proxies with the real programs, in front of a node. */
+
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
@@ -52,7 +54,7 @@ const PROXIES: Readonly<Record<string, Proxy>> = {
         main,
         `daemon off; master_process off; pid ${folder}/nginx.pid; error_log stderr;
 events {}
-http { access_log off; ${paths.join(' ')} include ${config}; }
+http { access_log ${folder}/access.log; ${paths.join(' ')} include ${config}; }
 `,
       )
       return ['-e', 'stderr', '-c', main]
@@ -62,11 +64,8 @@ http { access_log off; ${paths.join(' ')} include ${config}; }
     file: 'Caddyfile',
     program: ['caddy', 'version'],
     replacements: ({ port, node, certFile, keyFile }) => ({
-      'registry.example.org {': `{
-	admin off
-	auto_https disable_redirects
-}
-https://localhost:${port} {
+      '\tlog default {': '\tadmin off\n\tauto_https disable_redirects\n\tlog default {',
+      'registry.example.org {': `https://localhost:${port} {
 	tls ${certFile} ${keyFile}`,
       '127.0.0.1:8081': node,
     }),
@@ -77,6 +76,7 @@ https://localhost:${port} {
     program: ['traefik', 'version'],
     replacements: ({ folder, port, node, certFile, keyFile }) => ({
       'address: :443': `address: 127.0.0.1:${port}`,
+      'providers:': 'accessLog: {}\nproviders:',
       '/etc/traefik': folder,
       'Host(`registry.example.org`)': 'Host(`localhost`)',
       [`${LETSENCRYPT}/fullchain.pem`]: certFile,
@@ -141,6 +141,7 @@ const checkProxy = async (t: TestContext, desk: Desk, proxy: Proxy): Promise<voi
       assert.fail(`${error}\n${running.stdout}${running.stderr}`),
     )
     await checkForwarding(desk, place)
+    await checkLogs(place, running, () => cluster.node(0).kill())
   } finally {
     // Before the desk removes the folder of the proxy.
     running.kill('SIGKILL')
@@ -173,7 +174,19 @@ const checkForwarding = async (desk: Desk, place: Place): Promise<void> => {
   assert.equal(largest.statusCode, 400, 'the largest body reaches the node')
 }
 
+const checkLogs = async (place: Place, proxy: Running, killNode: () => Promise<unknown>): Promise<void> => {
+  const paths = ['/t/rcc_SECRET/v1/entities', '/onboard?registry_url=https%3A%2F%2Flocalhost%2Ft%2Frcc_SECRET']
+  const statusOf = async (path: string) => (await requestFrom('127.0.0.5', place, { path })).resume().statusCode
+  assert.equal(await statusOf('/t/rcc_SECRET/health'), 200)
+  await killNode()
+  for (const path of [...paths, '/last']) assert.equal(await statusOf(path), 502)
+  const file = join(place.folder, 'access.log')
+  const logs = () => proxy.stdout + proxy.stderr + (existsSync(file) ? readFileSync(file, 'utf8') : '')
+  await until(20_000, 'the last request in the log', async () => logs().includes('/last'))
+  assert.doesNotMatch(logs(), /SECRET/)
+}
+
 for (const [name, proxy] of Object.entries(PROXIES)) {
-  test(`${name} forwards sessions, events, large bodies and client addresses`, (t) =>
+  test(`${name} forwards sessions, events, large bodies and client addresses, and logs no token`, (t) =>
     atBuiltDesk((desk) => checkProxy(t, desk, proxy)))
 }

@@ -7,15 +7,13 @@ replicas: 3
 # Secret with the file cluster.key. Anyone who can read it can add members to the cluster.
 clusterKeySecret: rollcall-cluster-key
 
-# true: only an init container sees that Secret, so `kubectl exec` gives nobody the key. Only a pod with an empty volume
-# then needs the Secret, and you can delete it in between. Run the commands that need the key on your own machine.
-keylessNodes: false
+# Only an init container sees that Secret, so `kubectl exec` gives nobody the key. Only a pod with an empty volume
+# needs the Secret, and you can delete it in between. Run the commands that need the key on your own machine.
+# false: every node has the key.
+keylessNodes: true
 
 # Settings of all nodes, nested or with dots. deploy/config/default.toml explains them. For example:
-#   registration:
-#     policy: token
 #   access:
-#     read: token
 #     open_networks: [10.20.0.0/16]
 #     issuers:
 #       - issuer: https://login.example.org
@@ -70,7 +68,7 @@ watcher:
   # Reads only this namespace, with a Role instead of a ClusterRole. "": all.
   namespace: ""
   # Secret whose keys become variables of the watcher: ROLLCALL_TOKEN, and CHECK_… for headers. Anybody who can
-  # annotate a Service can read the latter.
+  # annotate a Service can read the latter. Without a token, the watcher can register only in an open cluster.
   secret: ""
   # By team, the namespaces whose Services may be registered for it, as with --team. "*": all. ROLLCALL_TOKEN in the
   # secret needs a token of each team, separated by commas. For example:
