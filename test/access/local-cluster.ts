@@ -1,10 +1,12 @@
 /** Nodes in this process that share a cluster key, and the commands of their operator. */
+
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadConfig, type RunningNode, startNode } from '@rollcall/node'
 import type { Signer } from '@rollcall/protocol'
+import { withOpenAccess } from '@rollcall/testkit'
 import { runCommand } from '../../packages/cli/src/program/main.ts'
 import { createClusterKey } from '../../packages/node/src/membership/cluster-key.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -16,7 +18,7 @@ export class LocalCluster {
 
   /** Starts a node, or an earlier one again. Resolves when it is ready and connected to all full nodes. */
   async start(name: string, settings: readonly string[], http = '127.0.0.1:0'): Promise<RunningNode> {
-    const set = [this.#key, 'log.level=error', ...settings]
+    const set = withOpenAccess([this.#key, 'log.level=error', ...settings])
     const addresses = { http, mesh: '/ip4/127.0.0.1/tcp/0/ws' }
     const peers = this.nodes.flatMap(({ meshAddresses }) => meshAddresses)
     const loaded = loadConfig({ name, data: join(this.folder, name), ...addresses, join: peers, set }, {})

@@ -1,9 +1,11 @@
 /** Nodes in this process, set up as on separate machines: the first has the cluster key, and the others an invitation. */
+
 import assert from 'node:assert/strict'
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
+import { withOpenAccess } from '@rollcall/testkit'
 import { runCommand } from '../../packages/cli/src/program/main.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { eventually } from './policy-support.ts'
@@ -27,7 +29,7 @@ export class Machines {
       ...{ name, data, mesh, url: `http://${http}`, node: undefined },
       // As in the environment of a service, the invitation is there at every start.
       start: async (...more) => {
-        const { config } = loadConfig({ name, data, http, mesh, set: [...set, ...more] }, {})
+        const { config } = loadConfig({ name, data, http, mesh, set: withOpenAccess([...set, ...more]) }, {})
         machine.node = await startNode(config, invitation && parseInvitation(invitation).value)
         return machine
       },

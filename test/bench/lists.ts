@@ -115,7 +115,7 @@ const unreadMb = async (node: BenchNode, path: string): Promise<number> => {
     const socket = connect(Number(port), hostname).pause()
     // The node closes connections that do not read.
     socket.on('error', () => {})
-    socket.write(`GET ${path} HTTP/1.1\r\nHost: node\r\n\r\n`)
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
     sockets.push(socket)
   }
   let most = before

@@ -31,7 +31,7 @@ const ask = async ({ url, headers = '' }: Server, paths: readonly string[], coun
   const socket = connect(Number(port), hostname).setEncoding('latin1')
   try {
     for (let sent = 0; sent < count; sent++) {
-      socket.write(`GET ${paths[sent % paths.length]} HTTP/1.1\r\nHost: node\r\n${headers}\r\n`)
+      socket.write(`GET ${paths[sent % paths.length]} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`)
       let text = ''
       while (!text.endsWith('}')) text += (await once(socket, 'data'))[0]
       if (!text.startsWith('HTTP/1.1 200')) throw new Error(`look-up failed: ${text}`)

@@ -3,12 +3,14 @@
  *
  * Each step compares all alerts since the start, so the wait for a later alert also reveals a late or repeated earlier one.
  */
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { RollcallClient } from '@rollcall/client'
+import { withOpenAccess } from '@rollcall/testkit'
 import { atBuiltDesk, type Desk, type Running } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { engineOf, type LabelsInit } from './labels.ts'
@@ -72,7 +74,7 @@ const startNode = async (desk: Desk, receiver: string): Promise<string> => {
   // A restarted watcher does not stay for long enough to count as recovered.
   const settings = [`alerts.webhook_url=${receiver}`, 'alerts.down_after_seconds=2', 'alerts.up_after_seconds=3600']
   const flags = ['--data', desk.path('node'), '--http', address, '--mesh', mesh]
-  desk.start(['node', 'start', ...flags, ...settings.flatMap((setting) => ['--set', setting])])
+  desk.start(['node', 'start', ...flags, ...withOpenAccess(settings).flatMap((setting) => ['--set', setting])])
   await until(WAIT_MS, () => readiness(`http://${address}`))
   return `http://${address}`
 }

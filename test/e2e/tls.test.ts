@@ -49,7 +49,7 @@ test('a running node uses a renewed certificate and keeps its connections', asyn
   socket.terminate()
 
   assert.match(await get(`${node.url}/ready`, renewed.cert, { connection: 'Upgrade', upgrade: 'h2c' }), /^200/)
-  await exchangeBytes(Number(new URL(node.url).port), 'GET /ready HTTP/1.1\r\nHost: node\r\n\r\n')
+  await exchangeBytes(Number(new URL(node.url).port), 'GET /ready HTTP/1.1\r\nHost: localhost\r\n\r\n')
   assert.match(await get(`${node.url}/ready`, renewed.cert), /^200/, 'plain HTTP has no effect')
   assert.deepEqual(node.faults, [])
 })

@@ -1,4 +1,5 @@
 /** A node process on its own host, with the commands that an operator runs for it. */
+
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -6,6 +7,7 @@ import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { withOpenAccess } from '@rollcall/testkit'
 import { until } from '../e2e/support/wait.ts'
 import { nowMs, type Recorder } from './history.ts'
 import type { Host } from './network.ts'
@@ -70,7 +72,11 @@ export class Node implements Host {
   start(invitation?: string): void {
     const options = ['--name', this.name, '--data', this.dataDir, '--http', `${this.ip}:8081`]
     options.push('--mesh', `/ip4/${this.ip}/tcp/9001/ws`)
-    for (const setting of [...SETTINGS, `dns.listen=${this.dns}`, `security.admin_token_file=${this.dataDir}.tokens`]) {
+    for (const setting of [
+      ...withOpenAccess(SETTINGS),
+      `dns.listen=${this.dns}`,
+      `security.admin_token_file=${this.dataDir}.tokens`,
+    ]) {
       options.push('--set', setting)
     }
     const log = openSync(`${this.dataDir}.log`, 'a')

@@ -1,9 +1,11 @@
 /** Lets a release write its fixture. See fixtures/README.md. */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { withOpenAccess } from '@rollcall/testkit'
 import { freePort } from '../e2e/support/free-port.ts'
 import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -65,7 +67,7 @@ const start = async (name: string, peer?: Started, settings: string[] = [], comm
     'log.level=error',
     `security.admin_token_file=${tokenFile}`,
     'sync.interval_seconds=2',
-    ...settings,
+    ...withOpenAccess(settings),
   ].flatMap((setting) => ['--set', setting])
   const child = spawn(process.execPath, [command, 'node', 'start', ...options, ...set], { stdio: 'inherit' })
   killWithThisProcess(child)

@@ -80,6 +80,11 @@ export const ClusterSchema = Type.Object({
       text: Type.String({ description: 'Cause and remedy.' }),
     }),
   ),
+  refused_without_token: Type.Optional(
+    Type.Array(Type.Object({ node: Type.String(), addresses: Type.Array(Type.String()) }), {
+      description: 'For each node, up to 20 addresses that it has refused in the last 15 minutes for lack of a token.',
+    }),
+  ),
   node_id: Type.String(),
   nodes: Type.Array(ClusterNodeSchema),
   search_model: Type.Optional(

@@ -12,6 +12,9 @@ export const ClusterPolicySchema = Type.Object({
     Type.Object({
       name: Type.String(),
       settings: Type.Optional(settings),
+      unset: Type.Optional(
+        Type.Array(Type.String(), { description: 'Settings that are only defaults there, and give way to a policy.' }),
+      ),
       keys_in_files: Type.Array(Type.String(), { description: 'Issuers for which the node has a keys_file.' }),
     }),
     { description: 'What the own file of each node says. A node that does not answer has no settings.' },

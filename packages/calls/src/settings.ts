@@ -102,14 +102,6 @@ export const CALL_SETTINGS = [
     reason: 'Bytes that one agent may send and receive. Beyond it, its calls slow down. 0 means no limit.',
   },
   {
-    key: 'http.dashboard_url',
-    kind: 'text',
-    format: FORMATS.optional_url,
-    default: '',
-    reason:
-      'URL at which browsers reach the dashboard; the same on every node. Links for connecting an account begin with it, and so does the redirect URI that providers get. Empty: http.public_url.',
-  },
-  {
     key: 'log.calls',
     kind: 'flag',
     default: false,

@@ -51,6 +51,7 @@ export const cardRoutes: readonly Route[] = [
   route({
     id: 'getCard',
     endpoint: 'GET /v1/entities/:id/card',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',

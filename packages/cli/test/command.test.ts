@@ -320,7 +320,9 @@ describe('node start, check and config show', () => {
   test('a valid configuration with a writable data directory is ok', () =>
     atDesk(async (desk) => {
       const { code, stdout } = await desk.call(['node', 'check', '--data', desk.path('data'), '--json'])
-      assert.deepEqual([code, JSON.parse(stdout)], [0, { ok: true, problems: [], data_dir: desk.path('data') }])
+      const { access, ...rest } = JSON.parse(stdout)
+      assert.deepEqual([code, rest], [0, { ok: true, problems: [], data_dir: desk.path('data') }])
+      assert.match(access, /^closed, so reading and registering will need a token/)
     }))
 
   test('a data directory that is a file exits with 1', () =>

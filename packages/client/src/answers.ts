@@ -105,7 +105,8 @@ export interface ClusterNode extends JsonObject, Pick<ClusterMembers['nodes'][nu
 
 export interface ClusterWarning extends JsonObject, Readonly<ClusterMembers['warnings'][number]> {}
 
-export interface ClusterHealth extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy' | 'search_model'> {
+export interface ClusterHealth
+  extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy' | 'search_model' | 'refused_without_token'> {
   /** Age of the oldest change that a reachable node may still lack. Null if the node does not report it. */
   readonly lag_seconds: number | null
   readonly warnings: readonly ClusterWarning[]
@@ -166,6 +167,9 @@ export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth =
     healthy: body.healthy === true,
     warnings: listOf(body.warnings).filter(isWarning),
     nodes: members,
+    ...(Array.isArray(body.refused_without_token) && {
+      refused_without_token: body.refused_without_token as NonNullable<ClusterHealth['refused_without_token']>,
+    }),
     ...(isJsonObject(body.search_model) && {
       search_model: body.search_model as NonNullable<ClusterHealth['search_model']>,
     }),

@@ -12,7 +12,7 @@ const enforced = (...all) => {
   const policies = new Policies()
   for (const [id, replaces, settings] of all)
     policies.apply({ id, issuedAtMs: Number(id), policy: { replaces, text: JSON.stringify(settings) } })
-  return effectivePolicy(OPEN_SETTINGS, policies.current)
+  return effectivePolicy({ settings: OPEN_SETTINGS, unset: [] }, policies.current)
 }
 
 test('P7: of two policies that did not see each other, both restrictions hold and only common logins count, until the next one', () => {

@@ -1,5 +1,5 @@
 import { ANONYMOUS } from '@rollcall/core'
-import { inView, listenAt, ReadAccess } from '@rollcall/http'
+import { inView, listenAt, noteRefusal, ReadAccess } from '@rollcall/http'
 import type { Host, Part } from '@rollcall/module'
 import type { Failure } from '@rollcall/protocol'
 import { ardRoutes } from './ard/routes.ts'
@@ -56,7 +56,10 @@ const openDns = async (host: DiscoveryHost, instances: InstanceIndex): Promise<D
   const { config, log, registry } = host
   const domain = domainOf(config.node.registryHost)
   const access = new ReadAccess(registry.cluster)
-  const denialOf = (address: string): Failure | undefined => access.denial(ANONYMOUS, address, 'dns')
+  const denialOf = (address: string): Failure | undefined => {
+    const denial = access.denial(ANONYMOUS, address, 'dns')
+    return denial && noteRefusal(host, address, ANONYMOUS, denial)
+  }
   const server = await listenAt('dns.listen', config.dns.listen, async (at) => {
     const started = await startDns({ ...host, ...at, domain, instances, denialOf })
     log.info(`DNS server started: ${at.host}:${started.port}, zone ${domain}`)

@@ -27,7 +27,7 @@ const event = (n: number, change: Partial<RegistryEvent> = {}): RegistryEvent =>
 })
 
 test('registry events arrive as server-sent events with their cursor as id', async (t) => {
-  const { registry, url } = await startGateway(t)
+  const { registry, url } = await startGateway(t, { 'security.cors_origins': ['*'] })
   const id = addEntity(registry, 1)
   const stream = new EventStream(`${url}/v1/events`, { origin: 'http://d.example' })
   await stream.until('the stream to open', () => stream.comments.length === 1)
@@ -235,7 +235,7 @@ test('the activity socket also reports searches, heartbeats and peers (zynd-wire
   await client.next()
   await postJson(`${url}/v1/search`, { query: 'stock news' })
   const timestamp = new Date(WALL_MS).toISOString()
-  const search = { query: 'stock news', result_count: 1, latency_ms: 0, direction: 'outgoing' }
+  const search = { result_count: 1, latency_ms: 0, direction: 'outgoing' }
   assert.deepEqual(await client.next(), { type: 'search_outgoing', timestamp, data: search })
 
   const named = registry.known.get(id)

@@ -128,7 +128,7 @@ test('/v1/info has the URL of the onboarding page, which the operator can replac
 })
 
 test('a node in a container builds the onboarding URL from the mapped port of the caller', async (t) => {
-  const { gateway } = await startGateway(t)
+  const { gateway } = await startGateway(t, { 'http.listen': '0.0.0.0:8080' })
   const urlFor = async (host: string, remoteAddress: string, more: Record<string, string> = {}) => {
     const answer = await gateway.inject({ url: '/v1/info', remoteAddress, headers: { host, ...more } })
     return answer.json().developer_onboarding.auth_url

@@ -40,7 +40,7 @@ test('A 503 that then ran: a request on an open connection after the stop yields
     text += String(chunk)
   })
   // A partial request keeps the connection from being idle. A stop closes idle connections immediately.
-  await new Promise<void>((resolve) => socket.write('POST /v1/search HTTP/1.1\r\nHost: a\r\n', () => resolve()))
+  await new Promise<void>((resolve) => socket.write('POST /v1/search HTTP/1.1\r\nHost: localhost\r\n', () => resolve()))
   await fetch(`http://127.0.0.1:${port}/health`)
   const stopped = gateway.stop()
   socket.write('Content-Length: 2\r\n\r\n{}')

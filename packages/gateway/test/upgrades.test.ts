@@ -8,7 +8,7 @@ import { until, within } from './support/within.ts'
 
 const KEY = 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n'
 const upgrade = (headers: string, line = 'GET /v1/heartbeat') =>
-  `${line} HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${headers}\r\n`
+  `${line} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${headers}\r\n`
 
 test('the documented probe gets 101 without authentication (zynd-wire §6.2)', async (t) => {
   const { port } = await startGateway(t)
@@ -39,7 +39,7 @@ test('a request that offers an upgrade and is no handshake is answered as usual 
     `Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`,
   ]
   for (const protocol of ['h2c', 'TLS/1.2', 'websocket']) {
-    const headers = `Host: a\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: ${protocol}\r\nHTTP2-Settings: AAMAAABk\r\n`
+    const headers = `Host: localhost\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: ${protocol}\r\nHTTP2-Settings: AAMAAABk\r\n`
     for (const line of ['POST /v1/search', 'GET /v1/search?q=stocks']) {
       for (const rest of bodies) {
         const answer = await rawExchange(port, `${line} HTTP/1.1\r\n${headers}${rest}`, /}$/)

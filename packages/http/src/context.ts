@@ -1,4 +1,5 @@
 /** What the frame knows of its node. Routes get at least this. */
+
 import type { Clock, Log, Metrics, Random, Registry } from '@rollcall/core'
 import type { Verifier } from '@rollcall/protocol'
 import type { NodeConfig } from '@rollcall/settings'
@@ -6,9 +7,11 @@ import { TokenBuckets } from '@rollcall/utils'
 import type { Authenticator } from './access/authenticator.ts'
 import type { Login } from './access/login.ts'
 import { ReadAccess } from './access/read-access.ts'
+import { WebPages } from './access/web-pages.ts'
 
 export interface HttpContext extends ContextInit {
   readonly readAccess: ReadAccess
+  readonly pages: WebPages
   readonly limits: RequestLimits
   /** Returns true once the server was told to stop. */
   isStopping: () => boolean
@@ -89,6 +92,7 @@ export const makeContext = (init: ContextInit, isStopping: () => boolean): HttpC
     authenticator,
     login,
     readAccess,
+    pages: new WebPages(settings),
     limits,
     isStopping,
   }

@@ -3,12 +3,15 @@
  * that. The frame knows no route of its own. `requests` and `answers` have the helpers that the routes of the API and of the
  * modules share.
  */
+
+export { noteRefusal } from './access/answers.ts'
 export { Authenticator, type TokenSource, UNKNOWN_TOKEN } from './access/authenticator.ts'
 export { challengeOf } from './access/challenge.ts'
 export { SUBJECT_CHARS_MAX, statementWriter } from './access/forwarded-caller.ts'
 export { readDenial, routeDenial, watchAccess } from './access/gate.ts'
 export { type Dialed, type Login, type RelayResource, servicePathOf } from './access/login.ts'
-export { ReadAccess, scopeDenial } from './access/read-access.ts'
+export { ReadAccess, registrationDenial, scopeDenial } from './access/read-access.ts'
+export { takeUrlToken } from './access/url-token.ts'
 export { addressOf, isLoopbackAddress, isLoopbackHost, limitKeyOf } from './address.ts'
 export { AddressCounts } from './address-counts.ts'
 export * from './answers/entity-pages.ts'

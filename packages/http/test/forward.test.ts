@@ -46,7 +46,7 @@ test('the body of a DELETE request is passed on as its body', async (t) => {
   const { url, received } = await startEdge(t, async (request, response) => {
     response.end((await request.toArray()).join(''))
   })
-  const body = 'GET /v1/info HTTP/1.1\r\nhost: a\r\n\r\n'
+  const body = 'GET /v1/info HTTP/1.1\r\nhost: localhost\r\n\r\n'
   const response = await fetch(`${url}/v1/entities/zns:1`, { method: 'DELETE', body })
   assert.equal(await response.text(), body)
   assert.equal(received.length, 1)

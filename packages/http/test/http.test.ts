@@ -58,7 +58,7 @@ test('bodies are parsed as JSON regardless of their Content-Type', async (t) => 
     assert.equal(response.status, 200, type)
   }
   const bare =
-    'POST /v1/search HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 18\r\n\r\n{"query":"stocks"}'
+    'POST /v1/search HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 18\r\n\r\n{"query":"stocks"}'
   const { port } = new URL(url)
   assert.match(await rawExchange(Number(port), bare), /^HTTP\/1.1 200 /)
   assert.equal(registry.searches.filter(({ text }) => text === 'stocks').length, 6)
@@ -84,7 +84,7 @@ test('a body over the limit yields 413, which arrives while the client is still 
     assert.match(answer, /^HTTP\/1.1 413 .*"error":"payload_too_large"/s)
   }
   const chunk = `10000\r\n${'x'.repeat(0x10000)}\r\n`
-  const chunked = `POST /v1/search HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${chunk.repeat(8)}0\r\n\r\n`
+  const chunked = `POST /v1/search HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n${chunk.repeat(8)}0\r\n\r\n`
   assert.match(await rawExchange(port, chunked, /payload_too_large/), /^HTTP\/1.1 413 /)
 })
 
@@ -157,7 +157,7 @@ test('invalid HTTP yields 400 in the common error format, and too many headers y
   const nonsense = await rawExchange(port, 'hello there\r\n\r\n')
   assert.match(nonsense, /^HTTP\/1.1 400 .*"error":"malformed"/s)
   assert.match(nonsense, /^Date: /m)
-  const huge = `GET /health HTTP/1.1\r\nHost: a\r\nX-Pad: ${'x'.repeat(20_000)}\r\n\r\n`
+  const huge = `GET /health HTTP/1.1\r\nHost: localhost\r\nX-Pad: ${'x'.repeat(20_000)}\r\n\r\n`
   assert.match(await rawExchange(port, huge), /^HTTP\/1.1 431 .*"error":"payload_too_large"/s)
 })
 
@@ -167,7 +167,7 @@ test('pipelined requests run one at a time, and stop when the client disconnects
   registry.onSearch = () =>
     new Promise((resolve) => answers.push(() => resolve(fail('timeout', 'answered by the test'))))
   const socket = connect(port, '127.0.0.1')
-  socket.write('GET /v1/search HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(100))
+  socket.write('GET /v1/search HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(100))
   for (let running = 1; running <= 3; running++) {
     await until('the next search', () => answers.length === running)
     // Gives further requests the chance to start.
@@ -185,13 +185,13 @@ test('pipelined requests run one at a time, and stop when the client disconnects
 
 test('a request whose headers or body arrive too slowly times out', async (t) => {
   const { port } = await startGateway(t, { 'limits.request_timeout_ms': 300 })
-  const head = 'POST /v1/search HTTP/1.1\r\nHost: a\r\n'
+  const head = 'POST /v1/search HTTP/1.1\r\nHost: localhost\r\n'
   const slow: Readonly<Record<string, string>> = {
     headers: `${head}X-Pad: `,
     body: `${head}Content-Length: 60000\r\n\r\n{`,
     'chunked body': `${head}Transfer-Encoding: chunked\r\n\r\n1\r\n{\r\n`,
     'body that is too large': `${head}Content-Length: 6000000\r\n\r\n{`,
-    'body for no route': `POST /nowhere HTTP/1.1\r\nHost: a\r\nContent-Length: 60000\r\n\r\n{`,
+    'body for no route': `POST /nowhere HTTP/1.1\r\nHost: localhost\r\nContent-Length: 60000\r\n\r\n{`,
     nothing: '',
   }
   const answers = Object.entries(slow).map(async ([what, bytes]) => [

@@ -6,7 +6,7 @@ import { rawExchange } from '../../gateway/test/support/raw-http.ts'
 import { SocketClient } from '../../gateway/test/support/socket-client.ts'
 import { within } from '../../gateway/test/support/within.ts'
 
-const HOST = 'Host: a\r\nConnection: close\r\n'
+const HOST = 'Host: localhost\r\nConnection: close\r\n'
 const get = (path: string, headers = HOST): string => `GET ${path} HTTP/1.1\r\n${headers}\r\n`
 const search = (headers: string, body: string): string => `POST /v1/search HTTP/1.1\r\n${HOST}${headers}\r\n${body}`
 /** Second request for servers that interpret the body length differently (request smuggling). */
@@ -16,7 +16,7 @@ const REQUESTS: Readonly<Record<string, readonly [status: string, bytes: string]
   'both lengths': ['400', search('Content-Length: 6\r\nTransfer-Encoding: chunked\r\n', `0\r\n\r\n${SMUGGLED}`)],
   'both lengths, behind an ignored upgrade': [
     '400',
-    `POST /v1/search HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n${SMUGGLED}`,
+    `POST /v1/search HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n${SMUGGLED}`,
   ],
   'an unknown transfer encoding': ['400', search('Transfer-Encoding: xchunked\r\n', `0\r\n\r\n${SMUGGLED}`)],
   'two different lengths': ['400', search('Content-Length: 2\r\nContent-Length: 5\r\n', '{}   ')],

@@ -194,7 +194,7 @@ test('requests whose bodies arrive together still run in turn', async (t) => {
   t.after(() => {
     for (const socket of sockets) socket.destroy()
   })
-  const head = 'POST /v1/search HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n'
+  const head = 'POST /v1/search HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n'
   // The node answers `100 Continue` when it has read the head.
   const continued = sockets.map((socket) => once(socket, 'data'))
   for (const socket of sockets) socket.write(head)

@@ -31,7 +31,7 @@ const requestWithoutReading = (port: number, count: number): readonly Socket[] =
     const socket = connect(port, '127.0.0.1')
     socket.on('error', () => socket.destroy())
     socket.pause()
-    socket.write('GET /v1/entities?limit=500 HTTP/1.1\r\nHost: a\r\n\r\n')
+    socket.write('GET /v1/entities?limit=500 HTTP/1.1\r\nHost: localhost\r\n\r\n')
     return socket
   })
 

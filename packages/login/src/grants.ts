@@ -17,7 +17,8 @@ type TeamOf = (handle: string) => DeveloperId | undefined
 export interface Rights {
   readonly scopes: readonly Scope[]
   readonly teams: readonly DeveloperId[]
-  readonly registersUnder?: readonly DeveloperId[]
+  readonly writesUnder?: readonly DeveloperId[]
+  readonly isUnbound?: true
 }
 
 /** Claims that list their values in one text, separated by spaces (RFC 8693 §4.2). */
@@ -31,7 +32,8 @@ export const rightsOf = (claims: Claims, grants: readonly Grant[], teamOf: TeamO
   // A grant that only lets the members of a team read must not widen the right to register that another one gives.
   const registering = given.filter(({ scopes }) => scopes.includes('register'))
   if (registering.length === 0) return sum
-  return { ...sum, registersUnder: registering.some(({ teams }) => teams.length === 0) ? [] : teamsOf(registering) }
+  const isUnbound = registering.some(({ teams }) => teams.length === 0)
+  return { ...sum, writesUnder: teamsOf(registering), ...(isUnbound && { isUnbound }) }
 }
 
 const teamsOf = (rights: readonly Rights[]): readonly DeveloperId[] => [

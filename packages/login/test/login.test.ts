@@ -247,7 +247,7 @@ test('grants add up, and one whose teams are unknown does not allow registration
   assert.deepEqual(rightsOf({ sub: 'a', groups: ['/Payments', 'bots'] }, grants, teamOf), {
     scopes: ['search', 'register', 'call'],
     teams: [PAYMENTS, OTHER],
-    registersUnder: [PAYMENTS],
+    writesUnder: [PAYMENTS],
   })
   const context = {
     registry: { cluster: { policy: { current: { registration: { needsToken: true } } } } },

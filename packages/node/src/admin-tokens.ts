@@ -29,7 +29,8 @@ export interface AdminToken {
   readonly note: string
 }
 
-const PREFIX = 'rca_'
+/** Begins every token that holds at one node only. */
+export const NODE_TOKEN_PREFIX = 'rca_'
 const TOKEN_BYTES = 32
 const ID_BYTES = 4
 const NOTE_CHARS_MAX = 200
@@ -68,7 +69,7 @@ export const mintToken = (
   const lines = readLines(file)
   if (lines.filter((line) => line.token !== undefined).length >= TOKENS_MAX)
     throw new Error(`too many tokens in ${file} (limit ${TOKENS_MAX}); revoke unused ones`)
-  const token = PREFIX + randomBytes(TOKEN_BYTES).toString('base64url')
+  const token = NODE_TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url')
   const entry = {
     id: randomBytes(ID_BYTES).toString('hex'),
     sha256: digestOf(token),
@@ -106,7 +107,7 @@ export class AdminTokens implements TokenSource {
 
   /** Returns undefined for an invalid token, and for every token if the file is missing or invalid. */
   check(token: string): Result<Principal> | undefined {
-    if (!token.startsWith(PREFIX)) return undefined
+    if (!token.startsWith(NODE_TOKEN_PREFIX)) return undefined
     this.#refresh()
     const principal = this.#holders.get(digestOf(token))
     return principal && ok(principal)
@@ -141,7 +142,7 @@ const versionOf = (file: string): string => {
 const parseLine = (line: string, place: string): AdminToken => {
   const invalid = (cause: string): Error =>
     new Error(`invalid admin token in ${place}; create one with: rollcall token mint (${cause})`)
-  if (line.trim().startsWith(PREFIX)) throw invalid('the line is a token, and the file holds only hashes')
+  if (line.trim().startsWith(NODE_TOKEN_PREFIX)) throw invalid('the line is a token, and the file holds only hashes')
   // A text in the object may contain a # too.
   const json = /^(?:"(?:[^"\\]|\\.)*"|[^"#])*(?=#)/.exec(line.slice(0, LINE_CHARS_MAX))?.[0] ?? line
   const problem = jsonProblem(json)

@@ -8,6 +8,7 @@
 export { VERSION } from '@rollcall/settings'
 export * from './admin-tokens.ts'
 export * from './config/index.ts'
+export { checkAccess } from './default-access.ts'
 export * from './membership/index.ts'
 export * from './rekey/make-handover.ts'
 export * from './rekey/review.ts'

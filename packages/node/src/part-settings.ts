@@ -1,7 +1,7 @@
 /** Converts the configuration into the settings of the runtime and the mesh. */
 import { getHeapStatistics } from 'node:v8'
 import type { MeshInit } from '@rollcall/mesh-libp2p'
-import { policySettingsOf } from '@rollcall/protocol'
+import { policySettingsOf, unsetIn } from '@rollcall/protocol'
 import type { RuntimeSettings } from '@rollcall/runtime'
 import { VERSION } from '@rollcall/settings'
 import type { Config } from './config/index.ts'
@@ -39,6 +39,7 @@ export const runtimeSettings = (
     joins: of.joins,
     own: {
       settings: policySettingsOf(config),
+      unset: unsetIn(config),
       keysInFiles: config.access.issuers.flatMap(({ issuer, keysFile }) => (keysFile === '' ? [] : issuer)),
     },
     intervalMs: heartbeat.intervalSeconds * MS,

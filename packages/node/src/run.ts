@@ -1,4 +1,5 @@
 /** Runs a node as a process: configuration, signals and exit code. */
+import { homedir } from 'node:os'
 import { withoutQuotes } from '@rollcall/identity/node'
 import { maskControls, type Result } from '@rollcall/protocol'
 import { type Environment, loadConfig, type NodeOptions } from './config/index.ts'
@@ -36,7 +37,7 @@ export const runNode = async (options: NodeOptions): Promise<number> => {
   const signals = listenForSignals()
   let node: RunningNode
   try {
-    node = await startNode(loaded.config, invitation?.value, loaded.warnings)
+    node = await startNode(loaded.config, invitation?.value, loaded.warnings, process.env.HOME || homedir())
   } catch (error) {
     signals.cancel()
     if (!(error instanceof StartError)) throw error

@@ -21,6 +21,7 @@ export const startError = (stage: Stage, error: unknown, config: Config): StartE
   new StartError(sentence(stage, error, config), { cause: error })
 
 const sentence = (stage: Stage, error: unknown, config: Config): string => {
+  if (error instanceof StartError) return error.message
   if (error instanceof NodeKeyError || error instanceof ClusterKeyError || error instanceof ListenError)
     return error.message
   if (error instanceof StoreError) return storeSentence(error, config.node.dataDir)

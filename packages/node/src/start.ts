@@ -7,6 +7,7 @@
  * Stop order: modules drain, sessions receive `moved` with other nodes, sockets close with 1001, running requests complete,
  * modules and the mesh stop, pending writes are flushed, the store closes.
  */
+
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Log, Registry, Store } from '@rollcall/core'
@@ -23,15 +24,17 @@ import { AdminTokens, adminTokenFile } from './admin-tokens.ts'
 import { ClosingStack } from './closing-stack.ts'
 import { clusterTokens } from './cluster-tokens.ts'
 import type { Config } from './config/index.ts'
+import { dnsProblem } from './default-access.ts'
 import { allocateYoung, paceGarbageCollection } from './garbage-collection.ts'
 import { IndexFile } from './index-file.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
 import { establishMembership, type Invitation } from './membership/index.ts'
 import { MODULES } from './modules.ts'
+import { OwnToken } from './own-token.ts'
 import { meshSettings, runtimeSettings } from './part-settings.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
-import { type Stage, startError } from './start-error.ts'
+import { type Stage, StartError, startError } from './start-error.ts'
 import {
   measureEventLoopLag,
   PinoLog,
@@ -63,7 +66,7 @@ const OWNER_ONLY_FOLDER = 0o700
 
 /**
  * Starts a node. Resolves once its API answers; `registry.cluster.readiness()` reports when it is ready. Logs the
- * `warnings` of `loadConfig`.
+ * `warnings` of `loadConfig`. Commands with the same `home` find the token of the node by themselves.
  *
  * @throws StartError with a message for the operator. Nothing stays open.
  */
@@ -71,6 +74,7 @@ export const startNode = async (
   config: Config,
   invitation?: Invitation,
   warnings: readonly string[] = [],
+  home?: string,
 ): Promise<RunningNode> => {
   const progress: { stage: Stage; runtime?: Runtime } = { stage: 'http.tls_certificate_file' }
   const log = new PinoLog({
@@ -84,6 +88,7 @@ export const startNode = async (
   try {
     return await compose(config, {
       invitation,
+      home,
       log,
       stack,
       at: (stage) => (progress.stage = stage),
@@ -97,6 +102,7 @@ export const startNode = async (
 
 interface Starting {
   readonly invitation: Invitation | undefined
+  readonly home: string | undefined
   readonly log: PinoLog
   readonly stack: ClosingStack
   /** Records the current stage for error messages. */
@@ -112,7 +118,10 @@ const throwUnhandled = (error: unknown): void => {
   })
 }
 
-const compose = async (config: Config, { invitation, log, stack, at, created }: Starting): Promise<RunningNode> => {
+const compose = async (
+  config: Config,
+  { invitation, home, log, stack, at, created }: Starting,
+): Promise<RunningNode> => {
   // Before the data directory: a start with invalid files must not create the key of a new cluster.
   const tls = openTls(config.http, log)
   const clock = new SystemClock()
@@ -123,6 +132,8 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('data directory')
   const { name, dataDir } = config.node
+  const darkDns = await dnsProblem(config, invitation !== undefined)
+  if (darkDns !== undefined) throw new StartError(darkDns)
   // Read while the store opens. A failure is reported where the files are needed.
   const searchFiles = openSearchFiles(config)
   void Promise.allSettled([searchFiles])
@@ -158,8 +169,10 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
 
   at('modules')
   const { registry } = runtime
+  const ownToken = new OwnToken({ config, nodeId: key.nodeId, log, stack })
   const sources: readonly TokenSource[] = [
     clusterTokens(registry.cluster, clock),
+    ownToken,
     new AdminTokens({ file: adminTokenFile(config), log }),
     { check: (token) => parts.ports.login?.tokens.check(token) },
   ]
@@ -184,9 +197,11 @@ const compose = async (config: Config, { invitation, log, stack, at, created }: 
     resume: () => runtime.resume(),
     backup: () => encodeBackup({ header: backupHeader(key.nodeId), key: undefined, pairs: store.snapshot() }),
   })
+  ownToken.save({ at: http, url }, parts.ports.relay?.address?.url)
   stack.push('API', () => gateway.stop())
   release()
   await listenAt('http.listen', config.http.listen, () => gateway.start(http))
+  if (home !== undefined) ownToken.announce(home)
   at('state')
   // Agents can already send heartbeats, so that none is missed while a large index is built.
   const indexed = once(() => runtime.buildIndex())

@@ -1,9 +1,11 @@
 /** Helpers for tests of complete nodes: temporary directories, free ports, polling. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Config, ConfigError, loadConfig, type NodeOptions } from '@rollcall/node'
+import { withOpenAccess } from '@rollcall/testkit'
 
 const root = mkdtempSync(join(tmpdir(), 'rollcall-node-'))
 let folders = 0
@@ -20,7 +22,7 @@ export const optionsIn = (folder: string, ...set: string[]): NodeOptions => ({
   data: folder,
   http: '127.0.0.1:0',
   mesh: '/ip4/127.0.0.1/tcp/0/ws',
-  set: ['log.level=error', clusterKey, ...set],
+  set: withOpenAccess(['log.level=error', clusterKey, ...set]),
 })
 
 export const configIn = (folder: string, ...set: string[]): Config => {

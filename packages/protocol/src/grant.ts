@@ -10,6 +10,18 @@ import { base16, fromBase16, utf8 } from './text.ts'
 export const CLUSTER_TOKEN_PREFIX = 'rcc_'
 export const TOKEN_ID_CHARS = 12
 
+/** Returns true for a token that may stand in the URL of Zynd's clients, which print it (P11). */
+export const fitsInUrl = ({
+  scopes,
+  teams,
+}: {
+  readonly scopes: readonly Scope[]
+  readonly teams: readonly string[]
+}): boolean => teams.length === 0 && scopes.every((scope) => scope === 'search' || scope === 'register')
+
+/** Masks the tokens that somebody has put into a URL, before it goes into a log or a message. */
+export const withoutTokens = (url: string): string => url.replace(/(rc[ac]_)[\w.-]+/g, '$1…')
+
 export interface Grant {
   /** Hash of the token, hexadecimal. */
   readonly sha256: string

@@ -96,7 +96,7 @@ const settingsIn = (given: JsonObject): PolicySettings => {
   }
 }
 
-/** What a node follows that has no settings. */
+/** Restricts nothing. A stored policy names both `read` and `policy`, so it does not depend on the defaults of a release. */
 export const OPEN_SETTINGS: PolicySettings = settingsIn({})
 
 /** A text that cannot be read closes everything. */
@@ -109,11 +109,41 @@ export const formatPolicySettings = (settings: PolicySettings): string => {
   return canonicalJson(editorClientId === '' && editorPort === 0 ? { ...settings, access } : settings)
 }
 
-/** Takes them from the configuration of a node, in one spelling and without its paths. */
-export const policySettingsOf = ({ access, registration, log }: PolicySettings): PolicySettings => {
-  const issuers = access.issuers.map(({ issuer, audiences, keysUrl }) => ({ issuer, audiences, keysUrl }))
-  return settingsIn({ access: { ...access, issuers }, registration, log })
+/** The same settings as a file has them, where an empty choice is one that nobody has made. */
+export type WrittenSettings = {
+  readonly access: Omit<PolicySettings['access'], 'read'> & { readonly read: PolicySettings['access']['read'] | '' }
+  readonly registration: {
+    readonly policy: PolicySettings['registration']['policy'] | ''
+    readonly developers: readonly string[]
+  }
+  readonly log: PolicySettings['log']
 }
+
+/** Takes them from a node's configuration or a policy file, in one spelling and without paths. What nobody has opened is closed. */
+export const policySettingsOf = ({ access, registration, log }: WrittenSettings): PolicySettings => {
+  const issuers = access.issuers.map(({ issuer, audiences, keysUrl }) => ({ issuer, audiences, keysUrl }))
+  return settingsIn({
+    access: { ...access, read: access.read || 'token', issuers },
+    registration: { ...registration, policy: registration.policy || 'token' },
+    log,
+  })
+}
+
+/** Returns the keys of the settings that `policySettingsOf` closes by default. */
+export const unsetIn = ({ access, registration }: WrittenSettings): readonly string[] => [
+  ...(access.read === '' ? ['access.read'] : []),
+  ...(registration.policy === '' ? ['registration.policy'] : []),
+]
+
+/**
+ * Returns the settings of a node as they count beside a policy. A default is no restriction there, or a policy could open
+ * nothing at a node without settings.
+ */
+export const besidePolicy = (settings: PolicySettings, unset: readonly string[]): PolicySettings => ({
+  ...settings,
+  ...(unset.includes('access.read') && { access: { ...settings.access, read: 'everyone' } }),
+  ...(unset.includes('registration.policy') && { registration: OPEN_SETTINGS.registration }),
+})
 
 export const isSameIssuer = (one: PolicyIssuer, other: PolicyIssuer): boolean =>
   one.issuer === other.issuer && one.keysUrl === other.keysUrl

@@ -69,9 +69,12 @@ export interface Report {
   readonly hasPolicy: boolean
   /** Fingerprints of its own settings for access, by name (P5). */
   readonly access: readonly (readonly [name: string, fingerprint: number])[]
+  /** Addresses that the node has lately refused for lack of a token. */
+  readonly tokenless: readonly string[]
 }
 
 export const REPORT_BYTES_MAX: number = 128 * 1024
+export const REPORT_ADDRESSES_MAX = 20
 const ITEMS_MAX = 256
 const NAME_CHARS_MAX = 64
 
@@ -130,6 +133,11 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
   },
   access: settings,
   hasPolicy: flag,
+  tokenless: {
+    absent: [],
+    layout: (addresses) => addresses,
+    read: (reader, name) => reader.list(name, REPORT_ADDRESSES_MAX, (items) => items.text('address', NAME_CHARS_MAX)),
+  },
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

@@ -1,4 +1,5 @@
 /** Connects state, engine, replication, search and API of one node, and runs its timers. */
+
 import type {
   AuditLink,
   Clock,
@@ -47,6 +48,7 @@ import { Membership } from './replication/membership.ts'
 import { Peers } from './replication/peers.ts'
 import { SignatureVerifier } from './replication/signature-verifier.ts'
 import { TokenUse } from './replication/token-use.ts'
+import { Tokenless } from './replication/tokenless.ts'
 import { Filters } from './search/filters.ts'
 import { Projection } from './search/projection.ts'
 import type { SavedIndex } from './search/saved-index.ts'
@@ -183,9 +185,11 @@ class NodeRuntime implements Runtime {
     this.#audit = new StoredAuditChain({ ...init, state, store, signatures, linksMax: settings.auditLinksMax })
     const changes = new ChangeLog({ ...init, state })
     const tokenUse = new TokenUse({ state, clock })
+    const tokenless = new Tokenless(clock)
     this.#peers = new Peers({
       ...init,
       tokenUse,
+      tokenless,
       ...internals,
       signatures,
       membership,
@@ -223,7 +227,7 @@ class NodeRuntime implements Runtime {
       summary: (id) => this.#uptime.summary(id),
     }
     const { agreement, dormant } = this.#peers
-    this.#health = new ClusterHealth({ ...init, tokenUse, state, agreement, dormant, ownProblem })
+    this.#health = new ClusterHealth({ ...init, tokenUse, tokenless, state, agreement, dormant, ownProblem })
     const { answerTimeoutMs } = settings
     this.#engine = new EngineClient({ ...init, state, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
     const { fetcher } = this.#peers

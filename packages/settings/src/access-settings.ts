@@ -8,9 +8,9 @@ export const ACCESS_SETTINGS = [
     key: 'access.read',
     kind: 'choice',
     choices: ['everyone', 'token'],
-    default: 'everyone',
+    default: '',
     reason:
-      'Who may read entities, events and all views of them: everyone, or only callers whose token has the scope search. `rollcall cluster apply` sets it for all nodes.',
+      'Who may read entities, events and all views of them: everyone, or only callers whose token has the scope search. Not set: as the policy of the cluster says, and token if it has none.',
   },
   {
     key: 'access.open_networks',

@@ -15,7 +15,7 @@ type ValueOf<S> = S extends { kind: 'flag' }
         : S extends { fields: readonly (infer F extends { key: string })[] }
           ? readonly { readonly [K in F as Camel<K['key']>]: ValueOf<K> }[]
           : TextOf<S>
-type TextOf<S> = S extends { choices: readonly (infer C)[] } ? C : string
+type TextOf<S> = S extends { choices: readonly (infer C)[] } ? C | (S extends { default: '' } ? '' : never) : string
 
 export type ConfigOf<Settings extends readonly Setting[]> = {
   readonly [S in SectionOf<Settings[number]['key']>]: {

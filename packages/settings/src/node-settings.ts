@@ -56,6 +56,14 @@ export const NODE_SETTINGS = [
       'URL at which clients reach this node. Clients and nodes learn it for failover. Empty: the address in http.listen, with the host name for 0.0.0.0.',
   },
   {
+    key: 'http.dashboard_url',
+    kind: 'text',
+    format: FORMATS.optional_url,
+    default: '',
+    reason:
+      'URL at which browsers reach the dashboard; the same on every node. Links for connecting an account begin with it, and so does the redirect URI that providers get. Empty: http.public_url.',
+  },
+  {
     key: 'http.trust_proxy',
     kind: 'flag',
     default: false,
@@ -127,9 +135,9 @@ export const NODE_SETTINGS = [
     key: 'registration.policy',
     kind: 'choice',
     choices: ['open', 'token', 'developers'],
-    default: 'open',
+    default: '',
     reason:
-      'Registrations that this node accepts: all, only those whose token has the scope register, or only those with the proof of a listed developer.',
+      'Registrations that this node accepts: all, only those whose token has the scope register, or only those of teams and of listed developers. Not set: as the policy of the cluster says, and token if it has none.',
   },
   {
     key: 'registration.developers',
@@ -319,8 +327,9 @@ export const NODE_SETTINGS = [
     kind: 'list',
     format: FORMATS.origin,
     max: 100,
-    default: ['*'],
-    reason: 'Origins of web pages that may call the API from a browser. The API uses no cookies, so * is safe.',
+    default: [],
+    reason:
+      'Origins of the web pages that may call the API from a browser, and use what is open without a token. Empty: any page, but only with a token.',
   },
 
   ...LIMIT_SETTINGS,

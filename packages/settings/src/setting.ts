@@ -58,6 +58,7 @@ export interface NumberSetting extends Described {
 
 export interface ChoiceSetting extends Described {
   readonly kind: 'choice'
+  /** Empty if it matters whether somebody has chosen at all. */
   readonly default: string
   readonly choices: readonly string[]
 }

@@ -1,7 +1,9 @@
 /** Finds the servers that `rivals` compares, and knows how to start them. */
+
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { withOpenAccess } from '@rollcall/testkit'
 import { ZyndAgent } from '../../e2e/support/zynd-agent.ts'
 import { KEY_PREFIX } from '../load/rivals/lane.ts'
 import type { ServerName } from '../load/rivals.ts'
@@ -62,6 +64,8 @@ const ask = async (port: number, path: string, body?: string) => {
 }
 
 /** All load comes from one address, and faster than from real agents. */
+/** Its rivals run without access control, too. */
+const OPEN = withOpenAccess().flatMap((setting) => ['--set', setting])
 const NO_LIMITS = [
   'limits.registrations_per_address_per_minute=0',
   'limits.reads_per_address_per_minute=0',
@@ -75,7 +79,7 @@ export const rollcallAt = (program: string, ...first: readonly string[]): Progra
     const addresses = ['--http', `127.0.0.1:${http}`, '--mesh', `/ip4/127.0.0.1/tcp/${mesh}/ws`]
     return {
       program,
-      args: [...first, 'node', 'start', '--name', 'bench', '--data', folder, ...addresses, ...NO_LIMITS],
+      args: [...first, 'node', 'start', '--name', 'bench', '--data', folder, ...addresses, ...NO_LIMITS, ...OPEN],
     }
   },
   isReady: async (port) => (await ask(port, 'ready')).isOk,

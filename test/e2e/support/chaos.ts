@@ -7,7 +7,7 @@ import { within } from './wait.ts'
 
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE', 'HEAD', 'OPTIONS', 'CONNECT', 'PATCH', 'M-SEARCH', 'LINK']
 const HEADERS = [
-  'Host: x',
+  'Host: localhost',
   'Host:',
   'Upgrade: h2c',
   'Upgrade: websocket',
@@ -92,7 +92,7 @@ const pieceFor = (target: Target, random: SeededRandom): Buffer => {
   if (kind === 2) return Buffer.from(random.bytes(1 + random.below(80)))
   const headers = Array.from({ length: random.below(7) }, () => `${oneOf(random, HEADERS)}\r\n`).join('')
   const line = `${oneOf(random, METHODS)} ${oneOf(random, target.paths)} HTTP/1.${random.below(10) === 0 ? 0 : 1}`
-  return Buffer.from(`${line}\r\n${headers}Host: x\r\n\r\n${oneOf(random, BODIES)}`)
+  return Buffer.from(`${line}\r\n${headers}Host: localhost\r\n\r\n${oneOf(random, BODIES)}`)
 }
 
 /** A masked frame of at most 125 bytes (RFC 6455, 5.2), sometimes a fragment or with a reserved bit. */

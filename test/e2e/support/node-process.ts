@@ -1,4 +1,5 @@
 /** Starts nodes as separate processes on free ports. */
+
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,6 +8,7 @@ import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { withOpenAccess } from '@rollcall/testkit'
 import { nodesOf } from './cluster-view.ts'
 import { freePort } from './free-port.ts'
 import { READABLE_METRICS } from './metrics.ts'
@@ -109,11 +111,12 @@ export class NodeProcess {
     this.#addresses ??= [this.#http ?? `127.0.0.1:${await freePort()}`, `/ip4/127.0.0.1/tcp/${await freePort()}/ws`]
     const [http, mesh] = this.#addresses
     const options = ['--name', this.name, '--data', this.dataDir, '--http', http, '--mesh', mesh]
-    const settings = [READABLE_METRICS, ...this.#settings].flatMap((setting) => ['--set', setting])
+    const settings = withOpenAccess([READABLE_METRICS, ...this.#settings]).flatMap((setting) => ['--set', setting])
     const join = this.#join.flatMap((address) => ['--join', address])
     const child = spawn(process.execPath, [this.#program, 'node', 'start', ...options, ...settings, ...join], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...this.#environment, ROLLCALL_LOG_FORMAT: 'json' },
+      // With a home of its own, the node leads no command of a test to its token.
+      env: { ...process.env, HOME: `${this.dataDir}-home`, ...this.#environment, ROLLCALL_LOG_FORMAT: 'json' },
     })
     killWithThisProcess(child)
     this.#started = { child, ...(await within(30_000, `start of ${this.name}`, this.#upLine(child))) }

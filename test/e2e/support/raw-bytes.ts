@@ -31,7 +31,7 @@ export const exchangeBytes = (
 export const upgradeRequest = (path: string): string =>
   [
     `GET ${path} HTTP/1.1`,
-    'Host: node',
+    'Host: localhost',
     'Connection: Upgrade',
     'Upgrade: websocket',
     'Sec-WebSocket-Version: 13',

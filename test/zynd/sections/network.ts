@@ -140,7 +140,7 @@ describe('section 7, beside the life of entities', () => {
         }),
       )
     await told(here, 'entity_heartbeat', { entity_id: agent.id, status: 'active' })
-    await told(here, 'search_outgoing', { query: 'in-the-activity', direction: 'outgoing' })
+    await told(here, 'search_outgoing', { query: undefined, direction: 'outgoing' })
     const home = (await read('/v1/info', nodes.urlOf(0))).registry_id
     const carried = { entity_id: agent.id, name: 'in-the-activity', action: 'active', home_registry: home }
     await told(here, 'gossip_outgoing', { ...carried, hop_count: 0, direction: 'outgoing' })

@@ -26,7 +26,7 @@ import {
 } from '@rollcall/upstream/http'
 
 export interface Credential {
-  token(): Promise<string | undefined>
+  token(url: string): Promise<string | undefined>
   /** Gets another token in place of one that a node has refused, if it can. */
   renew(refused: string): Promise<void>
   /** Says what the person can do about a refusal. */
@@ -94,11 +94,11 @@ export class Nodes {
   async #withToken(url: URL, outgoing: Outgoing): Promise<Try> {
     const isUnknown = (one: Try): one is Try & { readonly failure: Failure } =>
       one.outcome === 'refused' && one.failure.code === 'unauthenticated'
-    const token = await this.#credential.token()
+    const token = await this.#credential.token(url.href)
     let tried = await attempt(url, token, outgoing)
     if (isUnknown(tried) && token !== undefined) {
       await this.#credential.renew(token)
-      const next = await this.#credential.token()
+      const next = await this.#credential.token(url.href)
       if (next !== undefined && next !== token) tried = await attempt(url, next, outgoing)
     }
     return isUnknown(tried) ? { outcome: 'refused', failure: this.#credential.explain(tried.failure) } : tried

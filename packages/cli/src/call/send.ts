@@ -36,7 +36,7 @@ const ERROR_CHARS_MAX = 64 * 1024
 /** Returns the answer of the agent. @throws the error of the relay, or one that says whether the request may have run. */
 export const send = async (call: Call, { url, method, body, ...own }: Sent): Promise<Dispatcher.ResponseData> => {
   const { context, target } = call
-  const token = target.isRelayed ? await context.currentToken() : undefined
+  const token = target.isRelayed ? await context.currentToken(url) : undefined
   const headers = {
     'user-agent': `rollcall/${VERSION}`,
     ...own.headers,

@@ -9,7 +9,6 @@ import {
   withoutTeamKey,
   withTextAt,
 } from '@rollcall/protocol'
-import { devTokenHint } from '../dev/files.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError } from '../program/failure.ts'
 import type { ToolCall } from './call-tool.ts'
@@ -43,7 +42,7 @@ export const askNode = async (
   await client.service(service.service_id, { limit: 1 })
   const url = `${client.registry}/v1/calls`
   const target = { id: service.service_id, name: 'the node', url, root: url, isRelayed: false }
-  const token = await context.currentToken()
+  const token = await context.currentToken(url)
   const headers = {
     'content-type': 'application/json',
     ...(token && { authorization: `Bearer ${withoutTeamKey(token)}` }),
@@ -58,8 +57,7 @@ export const askNode = async (
   const [what, told] =
     details?.tool === undefined ? ['schema', details?.input_schema] : ['new definition', details.tool]
   const schema = told === undefined ? '' : `. The ${what}: ${JSON.stringify(told)}`
-  const hint = token === undefined ? devTokenHint(url) : ''
-  const remedy = code === 'unauthenticated' ? `. ${context.loginRemedy ?? ERRORS[code].remedy + hint}` : ''
+  const remedy = code === 'unauthenticated' ? `. ${context.loginRemedy ?? ERRORS[code].remedy}` : ''
   throw new CommandError({
     code,
     exit: ERRORS[code].exit,

@@ -14,7 +14,6 @@ import {
 } from '@rollcall/utils/editors'
 import { Argument, type Command, InvalidArgumentError } from 'commander'
 import { ownCommandLine } from '../bridge/own-command.ts'
-import { devTokenHint } from '../dev/files.ts'
 import { loginFileOf, readLogins } from '../login/login-file.ts'
 import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
@@ -107,11 +106,14 @@ const addEntries = async (
     wanted.length > 0 ? wanted : [{ name: 'rollcall' }],
   )
   const [{ registries }, login] = [context, context.login?.saved()]
+  const hasNodeToken = registries.urls.some((url) => context.nodeToken(url) !== undefined)
   const credential = tokenFile
     ? `with the token in ${tokenFile}`
     : login?.ok
       ? `as ${login.value.name}`
-      : 'without a login'
+      : hasNodeToken
+        ? 'with the token that the node saves on this machine'
+        : 'without a login'
   const missing =
     by === 'login'
       ? `log in before you start it: \`${ownCommandLine(['login'], registries)}\``
@@ -127,7 +129,7 @@ const addEntries = async (
     ],
     notes: [...(note ? [note] : []), ...(registries.urls.length === 1 ? [ONE_NODE] : [])],
   })
-  if (tokenFile === undefined && !login?.ok) context.warn(missing)
+  if (tokenFile === undefined && !login?.ok && !hasNodeToken) context.warn(missing)
 }
 
 /** Who has a token of the cluster may have no account at its issuer. */
@@ -166,13 +168,9 @@ const tokenNotes = (context: Context, { by, token }: Access): readonly string[] 
   const create = 'An operator can create such a token with `rollcall team token TEAM --data DIR --scope search,call`.'
   if (context.team !== undefined)
     return [`Your token has the key of its team, so give the editor a token with fewer rights. ${create}`]
-  const hint = devTokenHint(context.client().registry)
-  return token !== undefined
-    ? []
-    : [
-        create,
-        ...(hint === '' ? [] : ['If `rollcall dev` runs this node, it has saved one in .data/cluster/editor.token.']),
-      ]
+  if (token !== undefined) return []
+  const isAtNode = context.nodeToken(context.client().registry) !== undefined
+  return isAtNode ? [create, 'On this machine, `--write` adds an entry that needs no token.'] : [create]
 }
 
 interface Offered {

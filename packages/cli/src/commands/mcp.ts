@@ -86,7 +86,7 @@ const readLines = async (signal: AbortSignal, take: (line: string) => void): Pro
 
 /** Each request reads the login or the token's file again, so the editor needs no restart after a new one. */
 const credentialOf = (context: Context, registries: ChosenRegistries): Credential => ({
-  token: () => context.currentToken(),
+  token: (url) => context.currentToken(url),
   renew: async (refused) => context.login?.renewRefused(refused),
   explain: ({ code, message }): Failure => {
     const run = (...words: readonly string[]): string => `\`${ownCommandLine(words, registries)}\``

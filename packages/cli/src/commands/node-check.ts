@@ -1,12 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { NodeOptions } from '@rollcall/node'
+import type { Config, NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import { storeCheck } from '../local/store-check.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { withNodeOptions } from './node-start.ts'
+
+const ASK_MS = 5_000
 
 /**
  * `rollcall node check`: validates a configuration and its TLS files, tests that the data directory is writable, and reads
@@ -15,7 +17,7 @@ import { withNodeOptions } from './node-start.ts'
 export const nodeCheck = (command: Command) => {
   withNodeOptions(command.description('validate a configuration and its data directory without starting a node'))
   return async (context: Context, options: NodeOptions): Promise<number> => {
-    const { loadConfig, openTls, PinoLog } = await import('@rollcall/node')
+    const { checkAccess, loadConfig, openTls, PinoLog } = await import('@rollcall/node')
     const loaded = loadConfig(options, context.environment)
     if (!loaded.ok) return reportProblems(context, loaded.problems)
     for (const warning of loaded.warnings) context.warn(warning)
@@ -26,19 +28,33 @@ export const nodeCheck = (command: Command) => {
     if (problem !== undefined) return reportProblems(context, [problem], EXIT.failed)
     const store = await storeCheck(folder)
     if ('problem' in store) return reportProblems(context, [store.problem], EXIT.failed)
+    const isInvited = Boolean(context.environment.ROLLCALL_JOIN?.trim())
+    const access = await checkAccess(loaded.config, isInvited, () => answersStrangers(http))
+    if (access.problem !== undefined) return reportProblems(context, [access.problem], EXIT.failed)
     context.result({
       json: {
         ok: true,
         problems: [],
         data_dir: folder,
         ...warnings,
+        access: access.notice,
         ...(store.json === null ? {} : { store: store.json }),
       },
       quiet: ['ok'],
-      human: [`ok: the configuration is valid and ${folder} is writable`, ...store.lines],
+      human: [
+        `ok: the configuration is valid and ${folder} is writable`,
+        ...store.lines,
+        ...(access.notice ? [`access: ${access.notice}`] : []),
+      ],
     })
     return EXIT.ok
   }
+}
+
+const answersStrangers = async ({ listen, publicUrl, tlsKeyFile }: Config['http']): Promise<boolean> => {
+  const url = tlsKeyFile === '' ? `http://${listen.replace(/^(?:0\.0\.0\.0|\[::\]):/, '127.0.0.1:')}` : publicUrl
+  const [answer] = await Promise.allSettled([fetch(`${url}/v1/info`, { signal: AbortSignal.timeout(ASK_MS) })])
+  return answer.status === 'fulfilled' && answer.value.ok
 }
 
 /** Prints every problem, one per line. Returns the exit code that `node start` would return. */

@@ -2,7 +2,6 @@
 import { RollcallError } from '@rollcall/client'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
 import { describeTool } from '../call/tool-id.ts'
-import { devTokenHint } from '../dev/files.ts'
 import { shellQuote } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
@@ -59,8 +58,7 @@ const refusalAmong = async (
     const { reason, remedy, service } = await describeTool(context, String(refused.id), signal)
     if (typeof reason !== 'string') return []
     if (typeof remedy === 'string') return [`${refused.id} is not callable: ${reason}. ${remedy}`]
-    if (reason.includes('missing token'))
-      return [reason, `set ROLLCALL_TOKEN or pass --token.${devTokenHint(context.client().registry)}`]
+    if (reason.includes('missing token')) return [reason, 'set ROLLCALL_TOKEN or pass --token.']
     return [
       reason,
       `\`rollcall info ${shellQuote(String(service))}\` shows who owns the service, where it runs, and who may call it`,

@@ -1,4 +1,4 @@
-import { LIMITS, SCOPES, type Scope } from '@rollcall/protocol'
+import { fitsInUrl, LIMITS, SCOPES, type Scope } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { mintClusterToken } from '../credentials/cluster-tokens.ts'
@@ -35,12 +35,15 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
   const rights = { scopes: scope, teams: handle, lifetimeMs: expires, note: options.note }
   const minted = await context.progress('minting', mintClusterToken(context, options, rights))
   const { id, token, expires_at: expiresAt } = minted
+  const isForZynd = fitsInUrl({ scopes: scope, teams: handle })
+  const zyndUrl = `${context.registries.urls[0]}/t/${token}`
   context.result({
-    json: minted,
+    json: { ...minted, ...(isForZynd && { zynd_registry_url: zyndUrl }) },
     quiet: [token],
     human: [token],
     notes: [
       `token ${id} may ${scope.join(', ')} on every node${expiresAt ? ` until ${expiresAt}` : ''}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
+      ...(isForZynd ? [`for Zynd's SDKs, which send no token: ZYND_REGISTRY_URL=${zyndUrl}`] : []),
     ],
   })
 }

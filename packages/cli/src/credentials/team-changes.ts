@@ -73,9 +73,7 @@ const claimName = async (context: Context, signer: Signer, name: string): Promis
   const developer = new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer })
   await developer.register({ name, handle: name }).catch((error: unknown) => {
     if (error instanceof RollcallError && error.code === 'already_registered') return developer.claimHandle(name)
-    if (!(error instanceof RollcallError) || error.details?.setting === undefined) throw error
-    const message = `${error.message}; add ${developer.id} to registration.developers, and repeat this command`
-    throw new RollcallError(error.code, message, error)
+    throw error
   })
 }
 

@@ -5,23 +5,27 @@
  * by hand to observe failure detection. Ctrl-C stops all of them. The exit code is 1 if a process ended unexpectedly.
  */
 
-import { spawn } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { findNodeToken } from '@rollcall/identity/node'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
+import { dashboardLink } from '../commands/dashboard.ts'
+import { homeOf } from '../local/home.ts'
 import { shellQuote } from '../output/shell-quote.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
+import { DEFAULT_REGISTRY } from '../remote/registry.ts'
 import { Child } from './child.ts'
 import { AGENT_FOLDER, Demo, type Run, SHOP_A2A, SHOP_AGENTS } from './demo.ts'
 import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
-import { SECRET_FILE, SERVER_IDS_FILE, TEAM, tokenFileOf } from './files.ts'
+import { SECRET_FILE, SERVER_IDS_FILE, TEAM } from './files.ts'
 import type { FollowedImport } from './followed-import.ts'
 import { removeFormerNodes } from './former-nodes.ts'
 import type { ImportWatcher } from './import-watcher.ts'
 import { LISTED_MS, listingOf } from './listing.ts'
+import { openPrivately } from './open-dashboard.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { REFUSED_TOOL } from './shop.ts'
 import { DevTeam } from './team.ts'
@@ -137,13 +141,13 @@ export class Cluster {
 
   #startNode(plan: NodePlan, relayPort: number): Child {
     const peers = this.#plans.filter((other) => other !== plan)
-    // The records then show what the logins of the user can do, which no other web page may read.
-    const origins = this.#options.start ? this.#urls.flatMap((url) => [url, url.replace('127.0.0.1', 'localhost')]) : []
     return this.#start(plan.name, [
       ...['node', 'start', '--name', plan.name, '--data', plan.dir],
       ...['--set', `mesh.cluster_key_file=${join(this.#dataDir, 'cluster.key')}`],
       ...['--set', `relay.listen=127.0.0.1:${relayPort}`],
-      ...(origins.length > 0 ? ['--set', `security.cors_origins=${origins}`] : []),
+      // The nodes listen on loopback only, and refuse web pages.
+      ...(process.env.ROLLCALL_ACCESS_READ ? [] : ['--set', 'access.read=everyone']),
+      ...(process.env.ROLLCALL_REGISTRATION_POLICY ? [] : ['--set', 'registration.policy=open']),
       ...['--http', `127.0.0.1:${plan.http}`, '--mesh', `/ip4/127.0.0.1/tcp/${plan.mesh}/ws`],
       ...peers.flatMap(({ mesh }) => ['--join', `/ip4/127.0.0.1/tcp/${mesh}/ws`]),
       // The demo agents listen on the loopback address. The fast profile allows it, too.
@@ -278,17 +282,17 @@ export class Cluster {
     const victim = this.#agents.at(-1)
     const { hasShop, agents, data } = this.#options
     const [first] = this.#plans
+    const registry = first?.url === DEFAULT_REGISTRY ? '' : ` --registry ${first?.url}`
     const call = (what: string, words: string): void =>
-      this.#screen.print(
-        `${what}: npx rollcall call ${words} --token-file ${shellQuote(tokenFileOf(data, 'editor'))} --registry ${first?.url}`,
-      )
+      this.#screen.print(`${what}: npx rollcall call ${words}${registry}`)
     if (hasShop) {
       call('to call a tool', `${TEAM}/inventory list_products`)
       call('to be refused by a rule', `${TEAM}/inventory ${REFUSED_TOOL}`)
       call('to give an agent a task', `${SHOP_A2A} "I want my money back"`)
-      const options = ['--token-file', tokenFileOf(data, 'editor'), ...this.#registryFlags(1)].map(shellQuote)
-      this.#screen.print(`to connect an editor: npx rollcall connect EDITOR --write ${options.join(' ')}`)
-      this.#screen.print(`to see the calls: open ${first?.url}/calls, and paste the token from that file`)
+      this.#screen.print(
+        `to connect an editor: npx rollcall connect EDITOR --write ${this.#registryFlags(1).join(' ')}`,
+      )
+      this.#screen.print(`to see the calls in the dashboard: npx rollcall dashboard${registry}`)
     }
     const kill = `${IS_WINDOWS ? 'taskkill /F /PID' : 'kill -9'} ${victim?.pid}`
     if (this.#options.instances > 0)
@@ -305,7 +309,12 @@ export class Cluster {
         'to run local servers, call tools through a node and get the entries for the editor: add --start',
       )
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.`)
-    if (this.#options.open && process.stdout.isTTY === true && first !== undefined) openBrowser(first.url, this.#screen)
+    if (this.#options.open && process.stdout.isTTY === true && first !== undefined) this.#openDashboard(first)
+  }
+
+  #openDashboard({ url, dir }: NodePlan): void {
+    const link = dashboardLink(url, findNodeToken(url, homeOf(process.env), dir))
+    openPrivately(link, this.#stopping.signal).catch(() => this.#screen.print(`dashboard: ${link}`))
   }
 
   async #watch(watcher: ImportWatcher | undefined): Promise<void> {
@@ -402,11 +411,4 @@ async function isReady(url: string): Promise<boolean> {
     if (error instanceof Error) return false
     throw error
   }
-}
-
-function openBrowser(url: string, screen: Screen): void {
-  const opener = { darwin: 'open', win32: 'explorer' }[process.platform as string] ?? 'xdg-open'
-  const browser = spawn(opener, [url], { detached: true, stdio: 'ignore' })
-  browser.once('error', () => screen.print(`dashboard: ${url}`))
-  browser.unref()
 }

@@ -8,7 +8,7 @@ import type { Context } from '../program/context.ts'
 export const watcherTokens = (
   context: Context,
 ): { readonly registry: ClientOptions; readonly teams: readonly TeamAccess[] } => {
-  if (context.login !== undefined) return { registry: context.clientOptions(context.registries.urls), teams: [] }
+  if (context.tokens.length === 0) return { registry: context.clientOptions(context.registries.urls), teams: [] }
   const teamIn = (text: string): string | undefined => {
     const parsed = parseTeamToken(text)
     return parsed.ok ? parsed.value?.team : undefined

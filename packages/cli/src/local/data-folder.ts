@@ -33,6 +33,14 @@ export const nodeConfig = async (context: Context, options: DataOptions): Promis
 export const dataFolder = async (context: Context, options: DataOptions): Promise<string> =>
   (await nodeConfig(context, options)).node.dataDir
 
+/** Returns the data directory of the node that the environment or the service names. Only a settings file takes time to read. */
+export const namedDataFolder = async (environment: Environment): Promise<string | undefined> => {
+  const named = await nodeEnvironment({}, environment)
+  if (!named.ROLLCALL_CONFIG && !named.ROLLCALL_NODE_DATA_DIR) return undefined
+  const loaded = (await import('@rollcall/node/config')).loadConfig({}, named)
+  return loaded.ok ? loaded.config.node.dataDir : undefined
+}
+
 /** Adds the settings of the service if neither the options nor the environment name another node. */
 export const nodeEnvironment = async (
   { data, config }: DataOptions,

@@ -1,6 +1,7 @@
 /** Makes untrusted text safe for terminals. Names, summaries and errors come from other users and nodes. */
+
 import { randomUUID } from 'node:crypto'
-import { maskControls, withoutCredentials } from '@rollcall/protocol'
+import { maskControls, withoutCredentials, withoutTokens } from '@rollcall/protocol'
 
 /**
  * Placeholder for the start of a color code until the line is written. It is random, so untrusted text cannot contain
@@ -34,6 +35,6 @@ export const terminalJson = (value: unknown, indent = 0): string =>
 /** Like `terminalLine`, for a text of several lines. */
 export const terminalText = (text: string): string => text.split('\n').map(terminalLine).join('\n')
 
-/** Removes the passwords of URLs from a message, which may repeat an argument. */
+/** Removes the passwords and tokens of URLs from a message, which may repeat an argument. */
 export const withoutPasswords = (message: string): string =>
-  message.replace(/\b(?:https?|wss?):\/\/[^\s"\\]{1,2048}/gi, withoutCredentials)
+  message.replace(/\b(?:https?|wss?):\/\/[^\s"\\]{1,2048}/gi, (url) => withoutTokens(withoutCredentials(url)))

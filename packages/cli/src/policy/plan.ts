@@ -1,8 +1,9 @@
 /** Finds all differences between a policy file and a cluster. It changes nothing. */
+
 import type { PolicyDifferenceJson, RulesAppliedJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import { policyContradictions } from '@rollcall/node/config'
-import { type PolicySettings, parseDeveloperId, policyChanges } from '@rollcall/protocol'
+import { besidePolicy, type PolicySettings, parseDeveloperId, policyChanges } from '@rollcall/protocol'
 import type { ListedTeam } from '../credentials/teams.ts'
 import { counted } from '../output/counted.ts'
 import type { NamedSettings, PresentCluster } from './present.ts'
@@ -111,8 +112,11 @@ const approvalDifferences = (wanted: boolean | undefined, isRequired: boolean): 
 }
 
 /** They hold beside the policy, so that node permits less than the file says. */
-const ownRestrictions = ({ name, settings }: NamedSettings, wanted: PolicySettings): readonly string[] => {
-  const keys = policyChanges(settings, wanted).flatMap(
+const ownRestrictions = (
+  { name, settings, unset }: PresentCluster['nodes'][number],
+  wanted: PolicySettings,
+): readonly string[] => {
+  const keys = policyChanges(besidePolicy(settings, unset), wanted).flatMap(
     ({ text, widens }) => (widens && /^(?:access\.(?:read|open_\w+)|registration\.\w+)/.exec(text)?.[0]) || [],
   )
   return keys.length === 0

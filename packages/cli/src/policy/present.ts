@@ -18,7 +18,7 @@ export interface PresentCluster {
   readonly client: RollcallClient
   readonly policy: ClusterPolicyJson
   /** The own settings of the nodes that have answered. */
-  readonly nodes: readonly NamedSettings[]
+  readonly nodes: readonly (NamedSettings & { readonly unset: readonly string[] })[]
   /** One sentence for each of the other nodes. */
   readonly unknown: readonly string[]
   /** The policies that count, or without one the same as `nodes`. */
@@ -38,8 +38,8 @@ export const readCluster = async (
 ): Promise<PresentCluster> => {
   const client = await operatorClient(context, options, prefersKey)
   const policy = (await client.read('/v1/cluster/policy')) as unknown as ClusterPolicyJson
-  const nodes = policy.nodes.flatMap(({ name, settings }) =>
-    settings === undefined ? [] : { name, settings: parsePolicySettings(settings) },
+  const nodes = policy.nodes.flatMap(({ name, settings, unset = [] }) =>
+    settings === undefined ? [] : { name, settings: parsePolicySettings(settings), unset },
   )
   const applied = policy.applied.map(({ at, settings }) => ({
     name: `the policy of ${at}`,

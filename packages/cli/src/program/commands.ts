@@ -1,4 +1,5 @@
 /** Table of commands. Each command is implemented in the file of its name. */
+
 import { alertsList } from '../commands/alerts-list.ts'
 import { alertsMute } from '../commands/alerts-mute.ts'
 import { alertsTest } from '../commands/alerts-test.ts'
@@ -22,6 +23,7 @@ import { contextAdd } from '../commands/context-add.ts'
 import { contextList } from '../commands/context-list.ts'
 import { contextRemove } from '../commands/context-remove.ts'
 import { contextUse } from '../commands/context-use.ts'
+import { dashboard } from '../commands/dashboard.ts'
 import { deregister } from '../commands/deregister.ts'
 import { dev } from '../commands/dev.ts'
 import { developerRegister } from '../commands/developer-register.ts'
@@ -96,6 +98,7 @@ export const COMMANDS: Commands = {
     history,
     doctor,
     status: nodeStatus,
+    dashboard,
     login,
     logout,
     connections,

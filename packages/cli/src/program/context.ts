@@ -1,7 +1,15 @@
 /** Context of a command: streams, global options, registry and key. */
+
 import { join } from 'node:path'
 import { type ClientOptions, RollcallClient, Team } from '@rollcall/client'
-import { type KeyPair, nativeSigner, parsePath, readKeyFile, readTextFile } from '@rollcall/identity/node'
+import {
+  findNodeToken,
+  type KeyPair,
+  nativeSigner,
+  parsePath,
+  readKeyFile,
+  readTextFile,
+} from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 import { latestTokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
@@ -11,7 +19,7 @@ import { drawScreen } from '../output/screen.ts'
 import { type Style, styleFor } from '../output/style.ts'
 import { terminalJson, terminalLine, withoutPasswords } from '../output/terminal.ts'
 import { provingFetch } from '../remote/proving-fetch.ts'
-import { type ChosenRegistries, chooseRegistries, type RegistryOptions } from '../remote/registry.ts'
+import { type ChosenRegistries, chooseRegistries, type RegistryOptions, tokenInUrls } from '../remote/registry.ts'
 import { LocalError, UsageError } from './failure.ts'
 
 /** Global options. */
@@ -36,6 +44,8 @@ export interface Streams {
   readonly stdout: Stream
   readonly stderr: Stream
   readonly environment: Environment
+  /** Data directory of the node that the environment names. Default: `./data`. */
+  readonly nodeData?: string | undefined
 }
 
 /** The same result for programs (--json), for scripts (--quiet) and for humans. */
@@ -53,14 +63,17 @@ export class Context {
   readonly style: Style
   readonly environment: Environment
   readonly #options: CommonOptions
+  readonly #io: Streams
   readonly #stdout: Stream
   readonly #stderr: Stream
   readonly #warned = new Set<string>()
   #proof: Pick<ClientOptions, 'fetch'> = {}
   #login: Login | undefined
+  #inUrl: { readonly token: string | undefined } | undefined
 
   constructor(options: CommonOptions, io: Streams) {
     this.#options = options
+    this.#io = io
     this.#stdout = io.stdout
     this.#stderr = io.stderr
     this.environment = io.environment
@@ -76,12 +89,12 @@ export class Context {
 
   /** Returns the context of the same command at other nodes. */
   at(registry: readonly string[]): Context {
-    return this.with({ registry })
+    const token = this.#tokenInUrl
+    return this.with({ registry, ...(token !== undefined && token === this.token && { token }) })
   }
 
   with(options: Partial<CommonOptions>): Context {
-    const streams = { stdout: this.#stdout, stderr: this.#stderr, environment: this.environment }
-    return new Context({ ...this.#options, ...options }, streams)
+    return new Context({ ...this.#options, ...options }, this.#io)
   }
 
   client(signer?: Signer): RollcallClient {
@@ -108,8 +121,19 @@ export class Context {
     const { login } = this
     if (login !== undefined)
       return { ...this.optionsWithoutToken(registries), token: async () => (await login.tokenFor(registries)) ?? null }
-    const hasToken = this.token !== undefined && registries.every((url) => this.registries.urls.includes(url))
+    if (this.token === undefined)
+      return { ...this.optionsWithoutToken(registries), token: (url) => (url && this.nodeToken(url)) ?? null }
+    const hasToken = registries.every((url) => this.registries.urls.includes(url))
     return { ...this.optionsWithoutToken(registries), ...(hasToken && { token: () => this.token ?? '' }) }
+  }
+
+  /**
+   * Returns the token that a node on this machine has saved for this URL, if the command has no other credential. It is read for
+   * each request, because a restart of the node replaces it.
+   */
+  nodeToken(url: string): string | undefined {
+    if (this.#hasGivenToken || this.login !== undefined || this.#proof.fetch !== undefined) return undefined
+    return findNodeToken(url, homeOf(this.environment), this.#io.nodeData ?? 'data')
   }
 
   optionsWithoutToken(registries: readonly string[]): ClientOptions {
@@ -134,7 +158,7 @@ export class Context {
   }
 
   /**
-   * Token of --token, --token-file, ROLLCALL_TOKEN or ROLLCALL_TOKEN_FILE. Kubernetes replaces such files, so each use reads it again.
+   * Token of --token, --token-file, ROLLCALL_TOKEN, ROLLCALL_TOKEN_FILE or a URL for Zynd's clients. Kubernetes replaces such files, so each use reads it again.
    * @throws UsageError if it is invalid.
    */
   get token(): string | undefined {
@@ -151,23 +175,30 @@ export class Context {
    * that a script whose token is missing does not act as the person.
    */
   get login(): Login | undefined {
-    const isGiven = this.hasTokenOption || this.environment.ROLLCALL_TOKEN_FILE?.trim() || this.tokens.length > 0
-    if (!isGiven) this.#login ??= Login.of(this)
+    if (!this.#hasGivenToken) this.#login ??= Login.of(this)
     return this.#login
   }
 
-  /** What to do about a node that asks for a valid token, if this command has used a login or has tried to. */
+  get #hasGivenToken(): boolean {
+    return this.hasTokenOption || Boolean(this.environment.ROLLCALL_TOKEN_FILE?.trim()) || this.tokens.length > 0
+  }
+
+  /** What to do about a node that asks for a valid token, if this command has used a login or could use the token of a node. */
   get loginRemedy(): string | undefined {
-    return this.#login?.remedy
+    if (this.#login !== undefined) return this.#login.remedy
+    // Another user of the machine may listen at the other addresses of `localhost`, so the token does not go to that name.
+    const urls = this.registries.urls.filter((url) => new URL(url).hostname === 'localhost')
+    const own = urls.map((url) => url.replace('localhost', '127.0.0.1')).find((url) => this.nodeToken(url))
+    return own && `Name the node as ${own}, and the command will use the token that it has saved on this machine.`
   }
 
   get hasTokenOrLogin(): boolean {
     return (this.token ?? this.login) !== undefined
   }
 
-  /** Returns `token`, or else that of the login, for a request to the registries in use that no client sends. */
-  async currentToken(): Promise<string | undefined> {
-    return this.token ?? this.login?.tokenFor(this.registries.urls)
+  /** Returns `token`, or else that of the login or of the node, for a request to the cluster in use that no client sends. */
+  async currentToken(url: string): Promise<string | undefined> {
+    return this.token ?? this.nodeToken(url) ?? this.login?.tokenFor(this.registries.urls)
   }
 
   /** The team whose key the token carries. */
@@ -180,13 +211,21 @@ export class Context {
     return Boolean(this.#options.key ?? this.environment.ROLLCALL_KEY?.trim())
   }
 
+  get #tokenInUrl(): string | undefined {
+    this.#inUrl ??= { token: tokenInUrls(this.#options, this.environment) }
+    return this.#inUrl.token
+  }
+
   #givenText(): readonly [text: string | undefined, source: string] {
     return this.hasTokenOption ? [this.#options.token, 'token'] : [this.environment.ROLLCALL_TOKEN, 'ROLLCALL_TOKEN']
   }
 
   #tokenText(): readonly [text: string | undefined, source: string] {
     const file = this.tokenFile
-    if (file === undefined) return this.#givenText()
+    if (file === undefined) {
+      const [text, source] = this.#givenText()
+      return text?.trim() || this.hasTokenOption ? [text, source] : [this.#tokenInUrl, 'token in the URL']
+    }
     const { path, source } = file
     try {
       const saved = withoutComments(readTextFile(path))

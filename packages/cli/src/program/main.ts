@@ -1,4 +1,6 @@
+import { RollcallError } from '@rollcall/client'
 import { nodeStart } from '../commands/node-start.ts'
+import { namedDataFolder } from '../local/data-folder.ts'
 import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
 import { Context, type Streams } from './context.ts'
 import { candidateLines, reportOf, reportText } from './failure.ts'
@@ -43,10 +45,11 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
   const { stdout, stderr } = streams
   let exit = 0
   let context: Context | undefined
+  const nodeData = await namedDataFolder(streams.environment)
   const program = makeProgram(
     await commandsFor(args),
     (options) => {
-      context = new Context(options, streams)
+      context = new Context(options, { ...streams, nodeData })
       return context
     },
     (code) => {
@@ -59,7 +62,7 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
     await program.parseAsync(withoutCarriageReturns(args), { from: 'user' })
     return exit
   } catch (error) {
-    const report = reportOf(error, context?.loginRemedy)
+    const report = reportOf(error, error instanceof RollcallError ? context?.loginRemedy : undefined)
     if (!('isPrinted' in report)) {
       const asJson = program.opts<{ json?: boolean }>().json === true
       const lines = asJson ? [jsonReport(report)] : [reportText(report), ...candidateLines(report)].map(terminalLine)

@@ -25,5 +25,8 @@ export const healthLines = ({ style }: Pick<Context, 'style'>, cluster: ClusterS
     ...(whole ? [] : [`  ${missingText(cluster)}`]),
     ...reasons.map((reason) => `  ${reason}`),
     ...warnings.map(({ text }) => `  ${style.yellow('warning:')} ${text}`),
+    ...(cluster.refused_without_token ?? []).map(
+      ({ node, addresses }) => `  ${node} has lately refused requests without a token from ${addresses.join(', ')}`,
+    ),
   ]
 }

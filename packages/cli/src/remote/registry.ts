@@ -30,11 +30,21 @@ export interface RegistryOptions {
  * configuration file, a node on this machine. Variables may list several URLs, separated by commas. @throws UsageError if
  * a URL is invalid.
  */
-export const chooseRegistries = (options: RegistryOptions, environment: Environment): ChosenRegistries =>
-  checkRegistries(firstSet(options, environment))
+export const chooseRegistries = (options: RegistryOptions, environment: Environment): ChosenRegistries => {
+  const chosen = firstSet(options, environment)
+  return checkRegistries({ ...chosen, urls: chosen.urls.map((text) => text.replaceAll(URL_TOKEN, '')) })
+}
+
+/** The end of a URL for Zynd's clients. This command shares their settings, but sends the token in a header, and never prints it. */
+const URL_TOKEN = /\/+t\/(rcc_[\w.-]+)/g
+
+export const tokenInUrls = (options: RegistryOptions, environment: Environment): string | undefined =>
+  firstSet(options, environment).urls.join().matchAll(URL_TOKEN).next().value?.[1]
 
 /** Returns `chosen` with its URLs in one spelling. @throws UsageError if there is none, or if one is invalid. */
 export const checkRegistries = ({ urls: written, source, context }: ChosenRegistries): ChosenRegistries => {
+  if (written.join().match(URL_TOKEN))
+    throw new UsageError(`invalid registry: the URL has a token; pass that as --token instead (${source})`)
   let urls: readonly string[]
   try {
     urls = registryUrls(written.map((url) => withoutQuotes(url.trim())))

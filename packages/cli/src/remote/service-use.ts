@@ -2,7 +2,6 @@
 import type { ConnectionListJson } from '@rollcall/answers'
 import { RollcallError, type Service } from '@rollcall/client'
 import { needsOwnAccount, useOf } from '@rollcall/utils/service-use'
-import { devTokenHint } from '../dev/files.ts'
 import { fullNameOf } from '../output/service.ts'
 import { shellQuote } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
@@ -12,10 +11,13 @@ export const useSentence = async (context: Context, service: Service): Promise<s
   const { calls } = service
   if (calls?.allowed === undefined) return undefined
   const connection = needsOwnAccount(calls) ? await connectionAt(context, service) : undefined
-  const { kind, sentence } = useOf(calls, { isCaller: context.hasTokenOrLogin, connection })
+  const { kind, sentence } = useOf(calls, {
+    isCaller: context.hasTokenOrLogin || context.nodeToken(context.client().registry) !== undefined,
+    connection,
+  })
   if (kind === 'connect') return `${sentence} Run \`rollcall login ${shellQuote(fullNameOf(service))}\`.`
   if (kind !== 'log_in') return sentence
-  return `${sentence}${devTokenHint(context.client().registry) || ' Run `rollcall login`, or set ROLLCALL_TOKEN.'}`
+  return `${sentence} Run \`rollcall login\`, or set ROLLCALL_TOKEN.`
 }
 
 const connectionAt = async (context: Context, { service_id: service }: Service): Promise<string | undefined> => {

@@ -65,7 +65,9 @@ export class KeptTunnel {
       // A token must not go to a URL that a node has announced.
       const isChosen = registryUrls(registries).includes(registry)
       const token =
-        own && isChosen ? await textOfToken(own).catch((error: unknown) => void onProblem(String(error))) : undefined
+        own && isChosen
+          ? await textOfToken(own, registry).catch((error: unknown) => void onProblem(String(error)))
+          : undefined
       if (signal.aborted) return
       const connection: TunnelConnection = new TunnelConnection({
         ...this.#init,

@@ -52,7 +52,8 @@ export const exchange = async (
   timeoutMs: number,
 ): Promise<Answer> => {
   // A function may have to renew its token first. That time must not count against the registry.
-  const token = io.token === undefined || request.adminToken !== undefined ? undefined : await textOfToken(io.token)
+  const token =
+    io.token === undefined || request.adminToken !== undefined ? undefined : await textOfToken(io.token, registry)
   const fetch = token === undefined ? io.fetch : withToken(io.fetch, token)
   const limit = new AbortController()
   const cancel = io.clock.schedule(timeoutMs, () => limit.abort())

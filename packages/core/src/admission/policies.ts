@@ -1,5 +1,6 @@
 /** Decides which policies of the cluster count, and joins them with the settings of one node (P7, P8). */
 import {
+  besidePolicy,
   commonSettings,
   compareText,
   type PolicySettings,
@@ -36,7 +37,7 @@ export interface EffectivePolicy {
   readonly readLimits: readonly Pick<PolicySettings['access'], 'openNetworks' | 'openViews'>[]
   readonly registration: {
     readonly needsToken: boolean
-    /** Undefined if any developer may register. */
+    /** Undefined if any developer may register. A team needs no place in this list. */
     readonly developers: readonly string[] | undefined
   }
   readonly login: Omit<PolicySettings['access'], 'read' | 'openNetworks' | 'openViews'>
@@ -44,8 +45,12 @@ export interface EffectivePolicy {
 }
 
 /** The restrictions of a node hold beside a policy. Its logins do not, or a grant that was deleted would survive there. */
-export const effectivePolicy = (own: PolicySettings, applied: readonly AppliedPolicy[]): EffectivePolicy => {
-  const ofCluster = applied.map(({ settings }) => settings)
+export const effectivePolicy = (
+  { settings, unset }: { readonly settings: PolicySettings; readonly unset: readonly string[] },
+  applied: readonly AppliedPolicy[],
+): EffectivePolicy => {
+  const own = applied.length > 0 ? besidePolicy(settings, unset) : settings
+  const ofCluster = applied.map((policy) => policy.settings)
   const all = [...ofCluster, own]
   const { registration, log } = commonSettings(all)
   return {

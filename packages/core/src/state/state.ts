@@ -166,13 +166,13 @@ export class RegistryState {
   }
 
   get own(): OwnSettings {
-    return this.settings.own ?? { settings: OPEN_SETTINGS, keysInFiles: [] }
+    return this.settings.own ?? { settings: OPEN_SETTINGS, unset: [], keysInFiles: [] }
   }
 
   /** The same object until a decision changes it. */
   get policy(): EffectivePolicy {
     const { current } = this.decisions.policies
-    if (this.#policy?.applied !== current) this.#policy = effectivePolicy(this.own.settings, current)
+    if (this.#policy?.applied !== current) this.#policy = effectivePolicy(this.own, current)
     return this.#policy
   }
 

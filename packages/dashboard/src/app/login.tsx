@@ -108,7 +108,8 @@ export const LoginPage = () => {
       <div>
         <LoginForm label="Token" />
         <p class="quiet">
-          An operator creates tokens with <code>rollcall team token</code>. A login lasts until you close this tab.
+          On the machine of this node, <code>rollcall dashboard</code> prints a link that logs you in. For others, an
+          operator creates tokens with <code>rollcall team token</code>. A login lasts until you close this tab.
         </p>
       </div>
     </main>

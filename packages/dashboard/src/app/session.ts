@@ -97,10 +97,28 @@ export const openSession = async (): Promise<string | undefined> => {
   addEventListener('pageshow', ({ persisted }) => persisted && void check())
   const url = new URL(location.href)
   const isAnswer = url.pathname === `${PREFIX}/login` && url.searchParams.has('state')
-  const problem = isAnswer ? await completeFrom(url).catch((error: Error) => error.message) : undefined
+  const problem = await (isAnswer ? completeFrom(url) : takeLinkedToken(url)).catch((error: Error) => error.message)
+  // A link that differs only in its fragment does not load the page again.
+  addEventListener('hashchange', () => LINKED_TOKEN.test(location.hash) && location.reload())
   await update()
   const notice = take('notice')
   return problem ?? notice
+}
+
+/**
+ * The link of `rollcall dashboard`. It takes only the token of a single node, with which nobody can connect an account. With any
+ * other, a stranger's link could make people connect their accounts to the stranger's token.
+ */
+const LINKED_TOKEN = /^#token=(rca_[\w-]+)$/
+
+const takeLinkedToken = async ({ hash, pathname, search }: URL): Promise<undefined> => {
+  const token = LINKED_TOKEN.exec(hash)?.[1]
+  if (token === undefined) return
+  history.replaceState(null, '', pathname + search)
+  await checkToken(token).catch((error: Error) => {
+    throw new Error(`${error.message} A link works until its node restarts; rollcall dashboard prints a new one.`)
+  })
+  store('credentials', { token })
 }
 
 const completeFrom = async (answer: URL): Promise<undefined> => {

@@ -14,7 +14,7 @@ import { existsSync } from 'node:fs'
 import { lchown, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readMemberRow, StoreError } from '@rollcall/core'
-import { readInputFile, renameWithRetries, syncFolder, writeSecretFile } from '@rollcall/identity/node'
+import { NODE_TOKEN_FILE, readInputFile, renameWithRetries, syncFolder, writeSecretFile } from '@rollcall/identity/node'
 import { fromUtf8, parseNodeId } from '@rollcall/protocol'
 import { writeRows } from '@rollcall/store-level'
 import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, HANDOVER_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
@@ -53,7 +53,9 @@ export const restoreBackup = async (
   await mkdir(dataDir, { recursive: true, mode: OWNER_ONLY_FOLDER })
   await rejectRunning(dataDir)
   const seed = await keyOf(file)
-  const present = (await readdir(dataDir)).filter((name) => !IGNORED.test(name) && !KEPT.has(name))
+  const present = (await readdir(dataDir)).filter(
+    (name) => !IGNORED.test(name) && name !== NODE_TOKEN_FILE && !KEPT.has(name),
+  )
   const existing = (await hasKey(dataDir, seed)) ? present.filter((name) => name !== KEY_FILE) : present
   if (existing.length > 0 && !options.replace) {
     const message = `${dataDir} is not empty (${existing.slice(0, 3).join(', ')}); choose another directory with --data, or move its content aside with --force`

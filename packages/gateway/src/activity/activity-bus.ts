@@ -6,7 +6,7 @@
  */
 import type { Clock, ClusterNodeView, EntityView, Metrics, Registry } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
-import { cutText, type EntityId, type NodeId, type Status } from '@rollcall/protocol'
+import type { EntityId, NodeId, Status } from '@rollcall/protocol'
 import { registryId } from '../views/entity-view.ts'
 import { type ActivityFrame, framesOf } from './activity-frames.ts'
 
@@ -15,7 +15,6 @@ type Listener = (frame: string) => void
 
 const PEERS_READ_EVERY_MS = 1_000
 const HEARTBEATS_PER_SECOND = 20
-const QUERY_CHARS_MAX = 200
 
 interface BusInit {
   readonly clock: Clock
@@ -57,22 +56,9 @@ export class ActivityBus {
     }
   }
 
-  searched({
-    query,
-    found,
-    latencyMs,
-  }: {
-    readonly query: string
-    readonly found: number
-    readonly latencyMs: number
-  }): void {
-    const data = {
-      query: cutText(query, QUERY_CHARS_MAX),
-      result_count: found,
-      latency_ms: latencyMs,
-      direction: 'outgoing',
-    }
-    this.#publish('search_outgoing', () => data)
+  /** Leaves out the query: it shows what somebody works on, and every reader gets this frame. */
+  searched(found: number, latencyMs: number): void {
+    this.#publish('search_outgoing', () => ({ result_count: found, latency_ms: latencyMs, direction: 'outgoing' }))
   }
 
   nameResolved({ id, fqan, record }: EntityView): void {

@@ -43,6 +43,7 @@ export const clusterRoutes: readonly Route[] = [
   route({
     id: 'getInfo',
     endpoint: 'GET /v1/info',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'local',

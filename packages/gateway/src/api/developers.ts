@@ -43,6 +43,7 @@ const listRoute = (id: string, what: 'entities' | 'agents'): Route =>
   route({
     id,
     endpoint: `GET /v1/developers/:id/${what}`,
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -70,6 +71,7 @@ export const developersRoutes: readonly Route[] = [
   route({
     id: 'registerDeveloper',
     endpoint: 'POST /v1/developers',
+    isOfZynd: true,
     access: 'registrant',
     cost: 'write',
     served: 'forwarded',
@@ -101,6 +103,7 @@ export const developersRoutes: readonly Route[] = [
   route({
     id: 'getDeveloper',
     endpoint: 'GET /v1/developers/:id',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -114,6 +117,7 @@ export const developersRoutes: readonly Route[] = [
   route({
     id: 'updateDeveloper',
     endpoint: 'PUT /v1/developers/:id',
+    isOfZynd: true,
     access: 'signed',
     cost: 'write',
     served: 'forwarded',
@@ -137,6 +141,7 @@ export const developersRoutes: readonly Route[] = [
   route({
     id: 'deregisterDeveloper',
     endpoint: 'DELETE /v1/developers/:id',
+    isOfZynd: true,
     access: 'signed',
     cost: 'write',
     served: 'forwarded',

@@ -79,6 +79,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
   route({
     id: 'registerEntity',
     endpoint: 'POST /v1/entities',
+    isOfZynd: true,
     access: 'registrant',
     cost: 'write',
     served: 'forwarded',
@@ -115,6 +116,7 @@ export const entitiesRoutes = ({ settings }: GatewayContext): readonly Route[] =
   route({
     id: 'listEntities',
     endpoint: 'GET /v1/entities',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',

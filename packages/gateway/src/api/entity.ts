@@ -75,6 +75,7 @@ export const entityRoutes: readonly Route[] = [
   route({
     id: 'getEntity',
     endpoint: 'GET /v1/entities/:id',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -119,6 +120,7 @@ export const entityRoutes: readonly Route[] = [
   route({
     id: 'updateEntity',
     endpoint: 'PUT /v1/entities/:id',
+    isOfZynd: true,
     access: 'signed',
     cost: 'write',
     served: 'forwarded',
@@ -144,6 +146,7 @@ export const entityRoutes: readonly Route[] = [
   route({
     id: 'deregisterEntity',
     endpoint: 'DELETE /v1/entities/:id',
+    isOfZynd: true,
     access: 'signed',
     cost: 'write',
     served: 'forwarded',

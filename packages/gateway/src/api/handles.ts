@@ -58,6 +58,7 @@ const namesRoute = (id: string, what: 'entities' | 'agents'): Route =>
   route({
     id,
     endpoint: `GET /v1/handles/:handle/${what}`,
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -76,6 +77,7 @@ export const handlesRoutes: readonly Route[] = [
   route({
     id: 'claimHandle',
     endpoint: 'POST /v1/handles',
+    isOfZynd: true,
     access: 'signed_body',
     cost: 'write',
     served: 'forwarded',
@@ -99,6 +101,7 @@ export const handlesRoutes: readonly Route[] = [
   route({
     id: 'getHandle',
     endpoint: 'GET /v1/handles/:handle',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -113,6 +116,7 @@ export const handlesRoutes: readonly Route[] = [
   route({
     id: 'checkHandle',
     endpoint: 'GET /v1/handles/:handle/available',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -128,6 +132,7 @@ export const handlesRoutes: readonly Route[] = [
   route({
     id: 'releaseHandle',
     endpoint: 'DELETE /v1/handles/:handle',
+    isOfZynd: true,
     access: 'signed',
     cost: 'write',
     served: 'forwarded',
@@ -159,6 +164,7 @@ export const handlesRoutes: readonly Route[] = [
   route({
     id: 'verifyHandle',
     endpoint: 'POST /v1/handles/:handle/verify',
+    isOfZynd: true,
     access: 'zynd_signed',
     cost: 'write',
     served: 'forwarded',

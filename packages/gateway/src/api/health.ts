@@ -19,6 +19,7 @@ export const healthRoutes = ({ metricsText }: GatewayInit): readonly Route[] => 
   route({
     id: 'getHealth',
     endpoint: 'GET /health',
+    isOfZynd: true,
     access: 'public',
     cost: 'probe',
     served: 'local',

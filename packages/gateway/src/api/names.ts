@@ -50,6 +50,7 @@ export const namesRoutes: readonly Route[] = [
   route({
     id: 'bindName',
     endpoint: 'POST /v1/names',
+    isOfZynd: true,
     access: 'signed_body',
     cost: 'write',
     served: 'forwarded',
@@ -65,6 +66,7 @@ export const namesRoutes: readonly Route[] = [
   route({
     id: 'bindNameVersion',
     endpoint: 'PUT /v1/names/:handle/:name',
+    isOfZynd: true,
     access: 'signed_body',
     cost: 'write',
     served: 'forwarded',
@@ -86,6 +88,7 @@ export const namesRoutes: readonly Route[] = [
   route({
     id: 'getName',
     endpoint: 'GET /v1/names/:handle/:name',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -99,6 +102,7 @@ export const namesRoutes: readonly Route[] = [
   route({
     id: 'listNameVersions',
     endpoint: 'GET /v1/names/:handle/:name/versions',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -113,6 +117,7 @@ export const namesRoutes: readonly Route[] = [
   route({
     id: 'checkName',
     endpoint: 'GET /v1/names/:handle/:name/available',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -142,6 +147,7 @@ export const namesRoutes: readonly Route[] = [
   route({
     id: 'releaseName',
     endpoint: 'DELETE /v1/names/:handle/:name',
+    isOfZynd: true,
     access: 'signed',
     cost: 'write',
     served: 'forwarded',

@@ -33,6 +33,7 @@ export const policyRoute: Route = route({
       nodes: nodes.map(({ name, own }) => ({
         name,
         settings: own && formatPolicySettings(own.settings),
+        unset: own?.unset,
         keys_in_files: own?.keysInFiles ?? [],
       })),
       ...confirmationJson(confirmation),

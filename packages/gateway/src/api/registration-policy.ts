@@ -1,5 +1,5 @@
-import { allows, asRegistrant, type Principal } from '@rollcall/core'
-import { scopeDenial } from '@rollcall/http'
+import { allows, boundTeamsOf, isOperator, type Principal, writesFor } from '@rollcall/core'
+import { registrationDenial } from '@rollcall/http'
 import {
   type DeveloperId,
   developerIdOf,
@@ -55,7 +55,7 @@ export const mayCreateService = (
 ): Result<undefined> => admit(context, principal, { what: 'services of listed developers', owner })
 
 const isBoundToTeams = (principal: Principal): boolean =>
-  asRegistrant(principal).teams.length > 0 && allows(principal, 'register') && !allows(principal, 'admin')
+  boundTeamsOf(principal).length > 0 && allows(principal, 'register') && !allows(principal, 'admin')
 
 /** Failures name the setting, because the sender signed the request and may not expect that it needs more. */
 const admit = (
@@ -65,7 +65,7 @@ const admit = (
 ): Result<undefined> => {
   const { policy } = cluster
   const { needsToken, developers: listed } = policy.current.registration
-  const { teams } = asRegistrant(principal)
+  const teams = boundTeamsOf(principal)
   if (isBoundToTeams(principal) && !teams.some((team) => team === owner)) {
     const received =
       owner === undefined
@@ -73,11 +73,13 @@ const admit = (
         : 'belongs to another one'
     return fail('forbidden', `the token registers only for the team ${teams.join(' or ')}, and this ${received}`)
   }
-  if (listed !== undefined && !listed.some((developer) => developer === owner))
-    return fail('forbidden', `this node accepts only ${what}`, SETTING)
+  const isForTeam = writesFor(principal, owner) || (isOperator(principal) && cluster.teams.get(owner) !== undefined)
+  if (listed !== undefined && !isForTeam && !listed.some((developer) => developer === owner))
+    return fail('forbidden', `this node accepts only ${what}, and what a team registers with its token`, SETTING)
   if (allows(principal, 'register')) return ok(undefined)
   // A node that is not ready refuses the write by itself, with a better reason.
   if (!needsToken) return policy.certainty === 'unsure' && cluster.readiness().ready ? LACKS_POLICY : ok(undefined)
-  const { code, message } = scopeDenial(principal, 'register', 'this node requires one for registrations')
-  return fail(code, message, SETTING)
+  // The policy may open what the defaults close.
+  if (policy.certainty === 'unsure' && policy.current.applied.length === 0) return LACKS_POLICY
+  return registrationDenial(principal)
 }

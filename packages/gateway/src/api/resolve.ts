@@ -29,6 +29,7 @@ export const resolveRoutes: readonly Route[] = [
   route({
     id: 'resolveName',
     endpoint: 'GET /v1/resolve/:handle/:name',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',

@@ -28,6 +28,7 @@ export const searchRoutes: readonly Route[] = [
   route({
     id: 'search',
     endpoint: 'POST /v1/search',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -41,6 +42,7 @@ export const searchRoutes: readonly Route[] = [
   route({
     id: 'searchByQuery',
     endpoint: 'GET /v1/search',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -80,23 +82,13 @@ const search = async (
   if (!found.ok) return found
   const latencyMs = clock.monotonicMs() - startedMs
   // Those who read the feed may not be allowed to use the links.
-  context.activity.searched({
-    query: textOf(input),
-    found: found.value.localFound ?? found.value.totalFound,
-    latencyMs,
-  })
+  context.activity.searched(found.value.localFound ?? found.value.totalFound, latencyMs)
   const cards = hasCards ? await cardsOf(context, found.value, request.callerAddress) : undefined
   const groups = await groupsOf(context, request.principal, found.value.hits, groupsImplied)
   return ok({
     ...answerJson(context, input, { cards, groups, latencyMs: clock.monotonicMs() - startedMs, ...found.value }),
     ...(ignored.length === 0 ? {} : { ignored_fields: [...ignored] }),
   })
-}
-
-/** Returns the query text for the activity feed. */
-const textOf = (input: SearchInput): string => {
-  if (input.kind === 'search') return input.request.text
-  return input.kind === 'id' ? input.id : input.kind === 'name' ? `${input.handle}/${input.name}` : ''
 }
 
 /** Returns the cards of the best hits up to the size limit. Agents control the size of their cards. */

@@ -14,6 +14,7 @@ const SOCKETS = [
   {
     id: 'openEntitySocket',
     endpoint: 'GET /v1/entities/:id/ws',
+    isOfZynd: true,
     access: 'public',
     summary: 'Heartbeats of one entity, as sent by Zynd SDKs',
     description: 'Frames {timestamp, signature}. The node sends data frames only if the URL has ?ack=1.',
@@ -22,6 +23,7 @@ const SOCKETS = [
   {
     id: 'openHeartbeatSocket',
     endpoint: 'GET /v1/heartbeat',
+    isOfZynd: true,
     access: 'public',
     summary: 'Heartbeats of many entities, as documented by Zynd',
     description: 'Frames {type: "heartbeat", agent_id, timestamp, signature}. Each gets an ack or an error.',
@@ -38,6 +40,7 @@ const SOCKETS = [
   {
     id: 'openActivitySocket',
     endpoint: 'GET /v1/ws/activity',
+    isOfZynd: true,
     access: 'everyone',
     view: 'events',
     summary: 'Registry events in the format of Zynd',

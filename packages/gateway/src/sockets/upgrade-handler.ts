@@ -14,12 +14,14 @@ import {
   limitKeyOf,
   listenForErrors,
   mapResult,
+  noteRefusal,
   pathOfRoute,
   rateLimited,
   readyOr503,
   requestIdOf,
   routeDenial,
   type Transport,
+  takeUrlToken,
   watchAccess,
   writeFailure,
 } from '@rollcall/http'
@@ -100,7 +102,7 @@ export class UpgradeHandler {
     // Replaces the header, so that it always holds the id of this request.
     request.headers['x-request-id'] = caller.requestId
     const startedMs = clock.monotonicMs()
-    const route = parseUpgradeRoute(request.url ?? '', this.#modulePaths)
+    const route = parseUpgradeRoute(takeUrlToken(request), this.#modulePaths)
     const upgrade = { request, socket, head, caller, route, startedMs }
     void this.#handle(upgrade).finally(() => this.#pending.delete(socket))
   }
@@ -132,7 +134,7 @@ export class UpgradeHandler {
     const principal = await authenticator.principalOf(request)
     const arrival = { raw: request, principal, forwarded: undefined }
     const denial = routeDenial(this.#context, arrival, declared)
-    if (denial !== undefined) return denial
+    if (denial !== undefined) return noteRefusal(this.#context, caller.address, principal, denial)
     const context = this.#context
     if (route.kind === 'activity') {
       const rejection = feeds.limitFailure(caller.address)

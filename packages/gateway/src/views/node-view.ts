@@ -11,7 +11,8 @@ const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** The nodes are sorted by name, so that all nodes give the same order. */
 export const clusterJson = (cluster: Cluster) => {
-  const { converged, reasons, lagMs, missing, whole, warnings, healthy, nodes, searchModel: model } = cluster.view()
+  const { converged, reasons, lagMs, missing, whole, warnings, healthy, nodes, ...view } = cluster.view()
+  const { searchModel: model, tokenless } = view
   const sorted = nodes.toSorted((a, b) => compare(a.name, b.name))
   return {
     converged,
@@ -21,6 +22,9 @@ export const clusterJson = (cluster: Cluster) => {
     whole,
     healthy,
     warnings: warnings.map(({ kind, nodes, text }) => ({ kind, nodes: [...nodes], text })),
+    ...(tokenless.length > 0 && {
+      refused_without_token: tokenless.map(({ node, addresses }) => ({ node, addresses: [...addresses] })),
+    }),
     node_id: cluster.nodeId,
     nodes: sorted.map(clusterNodeJson),
     ...(model && { search_model: { name: model.name, fingerprint: model.fingerprint, progress: model.progress } }),

@@ -23,6 +23,7 @@ export const identityProofRoutes = (init: GatewayInit): readonly Route[] => {
     route({
       id: 'getIdentityProof',
       endpoint: 'GET /.well-known/zynd-registry.json',
+      isOfZynd: true,
       access: 'everyone',
       cost: 'read',
       served: 'local',

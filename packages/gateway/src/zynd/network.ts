@@ -16,6 +16,7 @@ export const networkRoutes: readonly Route[] = [
   route({
     id: 'getNetworkStatus',
     endpoint: 'GET /v1/network/status',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -38,6 +39,7 @@ export const networkRoutes: readonly Route[] = [
   route({
     id: 'getNetworkStatistics',
     endpoint: 'GET /v1/network/stats',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'forwarded',
@@ -58,6 +60,7 @@ export const networkRoutes: readonly Route[] = [
   route({
     id: 'listPeers',
     endpoint: 'GET /v1/network/peers',
+    isOfZynd: true,
     access: 'everyone',
     cost: 'read',
     served: 'local',

@@ -26,7 +26,8 @@ export const onboardingRoutes = (): readonly Route[] => {
     route({
       id: 'showOnboarding',
       endpoint: 'GET /onboard',
-      access: 'everyone',
+      // The browser of `zynd auth login` has no token. A key alone allows nothing.
+      access: 'public',
       cost: 'write',
       // Creates a private key. No other node may see it.
       served: 'local',
@@ -74,6 +75,8 @@ const registerByPolicy = async (
   { key, name }: { readonly key: DeveloperKey; readonly name: string },
 ): Promise<Result<unknown>> => {
   const { developerId: id } = key
+  const foreign = context.pages.denial(request.headers, 'everyone')
+  if (foreign !== undefined) return foreign
   const allowed = await mayRegisterDeveloper(context, request.principal, id)
   if (!allowed.ok) return allowed
   return withRegistrationLimits(context, request, id, () =>

@@ -12,6 +12,7 @@ export const taxonomyRoutes = ({ registry, clock }: GatewayContext): readonly Ro
     route({
       id,
       endpoint: `GET /v1/${kind}`,
+      isOfZynd: true,
       access: 'everyone',
       cost: 'read',
       served: 'forwarded',

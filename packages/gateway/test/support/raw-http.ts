@@ -37,7 +37,7 @@ export const writeThenRead = (port: number, requestLine: string, body: Buffer): 
         resolve(text)
       })
       socket.pause()
-      socket.write(`${requestLine} HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`)
+      socket.write(`${requestLine} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`)
       socket.write(body, () => socket.resume())
     }),
   )

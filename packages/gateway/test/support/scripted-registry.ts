@@ -190,6 +190,7 @@ export class ScriptedRegistry implements Registry {
     teams: { list: () => [], get: () => undefined },
     confirmation: async () => ({ unconfirmed: [], stored: 1, fullNodes: 1 }),
     knowsRevocations: () => true,
+    noteTokenless: () => undefined,
     isClusterKey: () => false,
     isMember: () => true,
     nodeId: NODE,
@@ -213,6 +214,7 @@ export class ScriptedRegistry implements Registry {
         whole: true,
         warnings: [],
         healthy: true,
+        tokenless: [],
         reasons: [],
         nodes: [other, { ...self, ...seen, self: true, state: 'alive' }],
       }

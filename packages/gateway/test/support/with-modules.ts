@@ -2,6 +2,7 @@
 
 import { effectivePolicy } from '@rollcall/core'
 import { policySettingsOf } from '@rollcall/protocol'
+import { withOpenAccess } from '@rollcall/testkit'
 import { Authenticator } from '../../../http/src/index.ts'
 import { Parts } from '../../../module/src/index.ts'
 import { ClosingStack } from '../../../node/src/closing-stack.ts'
@@ -16,7 +17,8 @@ import { TUNING } from '../../src/settings.ts'
 export const configWith = (values = {}) => {
   const unknown = Object.keys(values).filter((key) => !SETTINGS.some((setting) => setting.key === key))
   if (unknown.length > 0) throw new Error(`unknown settings: ${unknown.join(', ')}`)
-  return configOf(SETTINGS, new Map(Object.entries(values)))
+  const open = withOpenAccess().map((setting) => setting.split('='))
+  return configOf(SETTINGS, new Map([...open, ...Object.entries(values)]))
 }
 
 /** A module that needs streams to peers has its routes, and does not start. */
@@ -37,7 +39,7 @@ export const startWithModules = async ({ routes = [], ...given }, settings = {})
     ...given,
   }
   // A node gives its settings for access to the runtime, which these tests create without them.
-  const current = effectivePolicy(policySettingsOf(init.config), [])
+  const current = effectivePolicy({ settings: policySettingsOf(init.config), unset: [] }, [])
   init.registry.cluster.policy = { current, certainty: 'sure', subscribe: () => () => undefined }
   const store = new MemoryStore()
   await store.open()

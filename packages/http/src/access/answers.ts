@@ -1,6 +1,7 @@
 /** Fits the answer of a route to what its caller may read. */
-import { type Failure, fail, type Result } from '@rollcall/protocol'
-import type { FastifyReply } from 'fastify'
+import { ANONYMOUS, type Principal } from '@rollcall/core'
+import { ERRORS, type Failure, fail, type Result } from '@rollcall/protocol'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { bodyText } from '../server/body.ts'
@@ -9,6 +10,18 @@ import { challengeOf } from './challenge.ts'
 import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
 import { servicePathOf } from './login.ts'
+import { registrationDenial, scopeDenial } from './read-access.ts'
+
+/** Lets `rollcall status` name a program that has not got its token yet. Returns the failure. */
+export const noteRefusal = (
+  { registry }: Pick<HttpContext, 'registry'>,
+  address: string,
+  principal: Principal,
+  failure: Failure,
+): Failure => {
+  if (principal === ANONYMOUS && failure.details?.scope !== undefined) registry.cluster.noteTokenless(address)
+  return failure
+}
 
 export const sendDenial = (
   shared: HttpContext,
@@ -17,7 +30,9 @@ export const sendDenial = (
   denial: Failure,
 ): FastifyReply => {
   const { absentCode } = declared
-  if (absentCode !== undefined && denial.code !== 'node_not_ready' && reply.request.principal.rejection === undefined)
+  const { principal, callerAddress } = reply.request
+  noteRefusal(shared, callerAddress, principal, denial)
+  if (absentCode !== undefined && denial.details?.scope !== undefined && principal.rejection === undefined)
     return sendFailure(
       reply,
       fail(absentCode, `not registered, or hidden from this caller: ${denial.message}`, denial.details),
@@ -43,7 +58,6 @@ const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyRepl
 
 export const shownToCaller = (shared: HttpContext, reply: FastifyReply, result: Result<unknown>): Result<unknown> => {
   const { request } = reply
-  if (!result.ok && result.code === 'unauthenticated') setChallenge(shared, reply, result)
   if (shared.readAccess.isPrivate && !reply.sent) {
     const rule = reply.getHeader('cache-control')
     // A proxy would give its copy to strangers: the request may have had no Authorization header.
@@ -52,6 +66,31 @@ export const shownToCaller = (shared: HttpContext, reply: FastifyReply, result: 
   const mayRead = readDenial(shared, request, request.declared?.view) === undefined
   const shown = mayRead
     ? result
-    : concealed(result, [request.url, ...request.principal.teams, bodyText(request)].join())
-  return shown.ok ? shown : withClaims(shared, reply, shown)
+    : concealed(
+        forStranger(shared, request, result),
+        [request.url, ...request.principal.teams, bodyText(request)].join(),
+      )
+  if (shown.ok) return shown
+  if (shown.code === 'unauthenticated') setChallenge(shared, reply, shown)
+  return withClaims(shared, reply, noteRefusal(shared, request.callerAddress, request.principal, shown))
+}
+
+/** With these, a signed write tells whether its target exists, and whose it is. */
+const TELLING_STATUSES: readonly number[] = [401, 403, 404, 410]
+
+/** At a closed node, a write without a token fails in one way, so that nobody can try out which names exist (P2). */
+const forStranger = (
+  { registry }: HttpContext,
+  { principal, declared }: FastifyRequest,
+  result: Result<unknown>,
+): Result<unknown> => {
+  if (result.ok || principal.id !== ANONYMOUS.id || declared?.cost !== 'write') return result
+  const isClosed = registry.cluster.policy.current.registration.needsToken
+  if (!isClosed || !TELLING_STATUSES.includes(ERRORS[result.code].http)) return result
+  if (declared.access === 'registrant') return registrationDenial(principal)
+  return scopeDenial(
+    principal,
+    'register',
+    "without one, this node accepts only an owner's change of what is registered",
+  )
 }

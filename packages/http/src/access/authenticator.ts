@@ -1,7 +1,9 @@
 /** Turns the token of a request into a principal, and reports when that token ends. */
+
 import type { IncomingMessage } from 'node:http'
 import { ANONYMOUS, allows, type Clock, type Principal, writesFor } from '@rollcall/core'
 import { fail, type Result, withoutTeamKey } from '@rollcall/protocol'
+import { URL_TOKEN_HEADER } from './url-token.ts'
 
 /** One kind of tokens. */
 export interface TokenSource {
@@ -13,7 +15,10 @@ export interface TokenSource {
 }
 
 /** Failure of a token that no source recognizes. */
-export const UNKNOWN_TOKEN = fail('unauthenticated', 'invalid token: it is mistyped, revoked or of another cluster')
+export const UNKNOWN_TOKEN = fail(
+  'unauthenticated',
+  'invalid token: it is mistyped, revoked, or of another node or cluster',
+)
 
 /** Claude Code sends the placeholder of its entry as it is, if the variable is not set. */
 const PLACEHOLDER = /^\$\{[\w:-]+\}$/
@@ -26,6 +31,8 @@ const RECHECK_MS = 1_000
 
 /** Returns the token that a request has for the node. Zynd's clients send signatures in the same header. */
 export const tokenOf = ({ headers }: Pick<IncomingMessage, 'headers'>): string | undefined => {
+  const inUrl = headers[URL_TOKEN_HEADER]
+  if (typeof inUrl === 'string' && inUrl !== '') return inUrl
   const bearer = headers.authorization && /^Bearer +(\S+)$/i.exec(headers.authorization)?.[1]
   if (bearer && !bearer.startsWith('ed25519:')) return bearer
   const consul = headers['x-consul-token']

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Principal } from '@rollcall/core'
 import { addressOf, forwardedAddress } from '../address.ts'
-import type { HttpSettings } from '../context.ts'
+import type { HttpContext, HttpSettings } from '../context.ts'
 
 export interface Caller {
   readonly principal: Principal
@@ -21,17 +21,13 @@ const FORWARDER_HEADERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-h
  */
 export const ownAddress = (
   request: IncomingMessage,
-  { http: { trustProxy }, security: { corsOrigins } }: HttpSettings,
-): string => {
-  const { headers } = request
-  if (isForeignPage(request, corsOrigins) || headers.via?.includes('rollcall')) return ''
-  if (FORWARDER_HEADERS.every((name) => headers[name] === undefined)) return addressOf(request, false)
-  return forwardedAddress(request, trustProxy) ?? ''
-}
+  { settings, pages }: Pick<HttpContext, 'settings' | 'pages'>,
+): string => (pages.denial(request.headers, 'network') === undefined ? senderAddress(request, settings) : '')
 
-/** Editors send origins with schemes of their own. */
-const isForeignPage = ({ headers: { origin, host } }: IncomingMessage, allowed: readonly string[]): boolean =>
-  origin !== undefined &&
-  /^(?:https?:|null$)/.test(origin) &&
-  !allowed.includes(origin) &&
-  origin.replace(/^https?:\/\//, '') !== host
+/** Like `ownAddress`, but also for a web page. */
+export const senderAddress = (request: IncomingMessage, { http }: HttpSettings): string => {
+  const { headers } = request
+  if (headers.via?.includes('rollcall')) return ''
+  if (FORWARDER_HEADERS.every((name) => headers[name] === undefined)) return addressOf(request, false)
+  return forwardedAddress(request, http.trustProxy) ?? ''
+}

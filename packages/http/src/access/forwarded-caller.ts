@@ -2,7 +2,7 @@
  * The statement by which an edge node tells a full node who its caller is (P3). The token itself never leaves the edge node.
  * Both sides keep statements for a while, so that a request costs no signature.
  */
-import { ANONYMOUS, asRegistrant, type Clock, type Cluster, holder } from '@rollcall/core'
+import { ANONYMOUS, boundTeamsOf, type Clock, type Cluster, holder } from '@rollcall/core'
 import {
   base64,
   cutText,
@@ -46,9 +46,11 @@ export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller,
   const node = nodeIdOf(signer.publicKey)
   const kept = new LruMap<string, string>(KEPT_MAX)
   return ({ principal, address, isDenied }, isWrite = false) => {
-    const { subject, scopes, teams, note = '' } = isWrite ? asRegistrant(principal) : principal
-    // One who may register for anybody has no `teams` then, but a managed team asks whether the caller belongs to it.
-    const memberOf = teams.length === 0 ? principal.teams : []
+    const { subject, scopes, note = '', writesUnder = principal.teams } = principal
+    const teams = isWrite ? boundTeamsOf(principal) : principal.teams
+    // One who may register for anybody has no `teams` then, but a managed team asks whether the caller writes for it.
+    const memberOf = teams.length === 0 ? writesUnder : []
+    const narrower = !isWrite && writesUnder.length < teams.length ? [writesUnder] : []
     const { rejection } = principal
     const issuedAtMs = Math.floor(clock.wallMs() / REUSE_MS) * REUSE_MS
     const items = [
@@ -59,7 +61,7 @@ export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller,
       subject.slice(0, SUBJECT_CHARS_MAX),
       scopes,
       teams,
-      [cutText(note, LIMITS.tokenNoteCharsMax), memberOf],
+      [cutText(note, LIMITS.tokenNoteCharsMax), memberOf, ...narrower],
       ...(rejection === undefined ? [] : [[rejection.code, cutText(rejection.message, REJECTION_CHARS_MAX)]]),
     ]
     return kept.getOrCompute(JSON.stringify(items), () => {
@@ -120,8 +122,18 @@ const stranger = (rejection: typeof FORGED): Caller => ({
   isDenied: false,
 })
 
-const readPerson = (reader: Reader): { readonly note: string; readonly memberOf: readonly DeveloperId[] } => {
-  const person = { note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax), memberOf: readTeams(reader) }
+interface Person {
+  readonly note: string
+  readonly memberOf: readonly DeveloperId[]
+  readonly writesUnder: readonly DeveloperId[] | undefined
+}
+
+const readPerson = (reader: Reader): Person => {
+  const person = {
+    note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax),
+    memberOf: readTeams(reader),
+    writesUnder: reader.hasMore() ? readTeams(reader) : undefined,
+  }
   reader.skipRest()
   return person
 }
@@ -139,11 +151,14 @@ const decodeStatement = (payload: Uint8Array): Result<Statement> =>
     const [address, isDenied] = [reader.text('address', 64), reader.uint('denied', 1) === 1]
     const subject = reader.text('subject', SUBJECT_CHARS_MAX)
     const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
-    const { note, memberOf } = reader.nested('person', readPerson)
+    const { note, memberOf, writesUnder } = reader.nested('person', readPerson)
     const rejection = reader.hasMore() ? reader.nested('rejection', readRejection) : undefined
     reader.skipRest()
-    const unbound = memberOf.length > 0 && { teams: memberOf, registersUnder: [] }
+    const unbound = memberOf.length > 0 && ({ teams: memberOf, isUnbound: true } as const)
     const nobody = rejection === undefined ? ANONYMOUS : { ...ANONYMOUS, rejection }
-    const principal = subject === ANONYMOUS.subject ? nobody : holder({ ...rights, note, ...unbound })
+    const principal =
+      subject === ANONYMOUS.subject
+        ? nobody
+        : holder({ ...rights, note, ...unbound, ...(writesUnder && { writesUnder }) })
     return { node, issuedAtMs, caller: { principal, address, isDenied } }
   })

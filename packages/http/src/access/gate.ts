@@ -1,12 +1,16 @@
 /** Applies the access of a declared route to a request or to the upgrade of a socket. */
+
 import type { IncomingMessage } from 'node:http'
 import { allows, type Principal } from '@rollcall/core'
-import { type Failure, fail } from '@rollcall/protocol'
+import { type Failure, fail, isSignedRequest } from '@rollcall/protocol'
+import type { FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
 import { denialOf } from '../routing/access.ts'
 import type { RouteRules } from '../routing/route.ts'
-import { type Caller, ownAddress } from './caller.ts'
+import { bodyText } from '../server/body.ts'
+import { type Caller, senderAddress } from './caller.ts'
 import { scopeDenial } from './read-access.ts'
+import { urlTokenDenial } from './url-token.ts'
 
 export interface Arrival {
   readonly raw: IncomingMessage
@@ -15,23 +19,48 @@ export interface Arrival {
   readonly forwarded: Caller | undefined
 }
 
-type Gate = Pick<HttpContext, 'readAccess' | 'settings'>
+type Gate = Pick<HttpContext, 'readAccess' | 'pages' | 'settings' | 'registry'>
 
 /** Returns the failure for a caller that may not read this view, by default the API. */
 export const readDenial = (gate: Gate, arrival: Arrival, view: RouteRules['view'] = 'api'): Failure | undefined => {
   const { principal, forwarded } = arrival
   // The stricter node decides.
   if (forwarded?.isDenied === true) return scopeDenial(principal, 'search', 'this registry is private')
-  if (gate.readAccess.admits(principal)) return undefined
-  return gate.readAccess.denial(principal, forwarded?.address ?? ownAddress(arrival.raw, gate.settings), view)
+  if (allows(principal, 'search')) return undefined
+  if (gate.readAccess.admits(principal)) return pageDenial(gate, arrival, 'everyone')
+  const address = forwarded?.address ?? senderAddress(arrival.raw, gate.settings)
+  return gate.readAccess.denial(principal, address, view) ?? pageDenial(gate, arrival, 'network')
+}
+
+/** An edge node has already looked at the headers of its caller. */
+const pageDenial = (
+  { pages }: Gate,
+  { raw, forwarded }: Arrival,
+  openTo: 'everyone' | 'network',
+): Failure | undefined => (forwarded === undefined ? pages.denial(raw.headers, openTo) : undefined)
+
+/** Returns the failure for a registration from a web page. The route itself applies `registration.policy`. */
+const registrantDenial = (gate: Gate, arrival: Arrival): Failure | undefined =>
+  allows(arrival.principal, 'register') || gate.registry.cluster.policy.current.registration.needsToken
+    ? undefined
+    : pageDenial(gate, arrival, 'everyone')
+
+/** Whoever has recorded a request in Zynd's format can repeat it, so its signature is not enough where writes need a token. */
+export const replayDenial = ({ registry }: Gate, request: FastifyRequest, rules: RouteRules): Failure | undefined => {
+  const { principal } = request
+  if (!rules.isOfZynd || rules.cost !== 'write' || rules.access === 'registrant') return undefined
+  if (allows(principal, 'register') || !registry.cluster.policy.current.registration.needsToken) return undefined
+  return isSignedRequest(bodyText(request))
+    ? undefined
+    : scopeDenial(principal, 'register', "this node requires one beside a signature in Zynd's format")
 }
 
 /** Returns the failure for a caller that may not use a route. */
-export const routeDenial = (
-  gate: Gate,
-  arrival: Arrival,
-  { access, view, admitsCallers, admitsClusterKey }: RouteRules,
-): Failure | undefined => {
+export const routeDenial = (gate: Gate, arrival: Arrival, rules: RouteRules): Failure | undefined => {
+  const { access, view, admitsCallers, admitsClusterKey } = rules
+  const misplaced = urlTokenDenial(arrival.raw, arrival.principal, rules)
+  if (misplaced !== undefined) return misplaced
+  if (access === 'registrant') return registrantDenial(gate, arrival)
   if (admitsCallers && allows(arrival.principal, 'call')) return undefined
   if (access === 'everyone') return readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
@@ -42,7 +71,7 @@ export const routeDenial = (
 
 /** Calls `onEnd` when the token of a stream ends, or a new policy no longer admits its reader. Returns a function that cancels this. */
 export const watchAccess = (
-  context: Gate & Pick<HttpContext, 'authenticator' | 'registry'>,
+  context: Gate & Pick<HttpContext, 'authenticator'>,
   arrival: Arrival,
   rules: RouteRules,
   onEnd: () => void,

@@ -30,6 +30,8 @@ export class ReadAccess {
     const isListed = current.readLimits.every((limit) => ip !== undefined && networksOf(limit).check(ip, familyOf(ip)))
     if (isListed && current.readLimits.every(({ openViews }) => openViews.includes(view)))
       return certainty === 'unsure' ? this.#notYet() : undefined
+    // The policy that this node has not fetched yet may open what its defaults close.
+    if (certainty === 'unsure' && current.applied.length === 0 && principal === ANONYMOUS) return this.#notYet()
     const hint = isListed ? `; access.open_views does not open ${view} to your network` : ''
     return scopeDenial(principal, 'search', `this registry is private${hint}`)
   }
@@ -65,10 +67,18 @@ const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6'
 /** Returns the failure for a principal that lacks a scope. `why` tells a caller without a token why it needs one. */
 export const scopeDenial = (principal: Principal, scope: Scope, why: string): Failure => {
   if (principal.rejection !== undefined) return principal.rejection
-  if (principal === ANONYMOUS)
-    return fail('unauthenticated', `missing token: expected Authorization: Bearer with the scope ${scope}; ${why}`, {
-      scope,
-    })
+  if (principal === ANONYMOUS) {
+    const scopes = scope === 'search' ? scope : `search,${scope}`
+    const remedy = `An operator creates one with \`rollcall team token TEAM\`, or \`rollcall token mint --cluster --scope ${scopes}\``
+    const message = `missing token: expected Authorization: Bearer with the scope ${scope}; ${why}. ${remedy}`
+    return fail('unauthenticated', message, { scope })
+  }
   const held = principal.scopes.join(', ') || 'none'
   return fail('forbidden', `the token lacks the scope ${scope}; it has: ${held}`, { scope })
+}
+
+/** It names the setting, because the sender has signed the request and may not expect that it needs more. */
+export const registrationDenial = (principal: Principal): Failure => {
+  const { code, message, details } = scopeDenial(principal, 'register', 'this node requires one for registrations')
+  return fail(code, message, { ...details, setting: 'registration.policy' })
 }

@@ -32,7 +32,7 @@ const RUNNING_PER_ADDRESS_MAX = 512
 
 type ForwarderInit = Pick<
   HttpContext,
-  'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'registry' | 'readAccess' | 'authenticator'
+  'clock' | 'random' | 'log' | 'metrics' | 'settings' | 'registry' | 'readAccess' | 'pages' | 'authenticator'
 > & {
   readonly signer: Signer
   /** Returns the URLs of the full nodes that serve requests. */
@@ -59,7 +59,7 @@ export class Forwarder {
     const statement = this.#statementOf(
       {
         principal: request.principal,
-        address: ownAddress(request.raw, this.#init.settings),
+        address: ownAddress(request.raw, this.#init),
         isDenied: readDenial(this.#init, request, request.declared?.view) !== undefined,
       },
       request.declared?.cost === 'write',

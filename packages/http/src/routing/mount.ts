@@ -3,7 +3,7 @@
 import { fail, OPERATOR_PROOF_HEADER, ok, type Result } from '@rollcall/protocol'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { sendDenial, shownToCaller } from '../access/answers.ts'
-import { routeDenial, watchAccess } from '../access/gate.ts'
+import { replayDenial, routeDenial, watchAccess } from '../access/gate.ts'
 import { isOwner, mayBeOwner, provenCaller } from '../access/owner.ts'
 import type { HttpContext } from '../context.ts'
 import type { Forwarder } from '../forward/forwarder.ts'
@@ -45,6 +45,7 @@ export const mountRoute = <Context extends HttpContext>(
       if (request.headers[OPERATOR_PROOF_HEADER] !== undefined) request.principal = await provenCaller(shared, request)
       const denial =
         routeDenial(shared, request, declared) ??
+        replayDenial(shared, request, declared) ??
         (declared.endless === true ? shared.readAccess.streamDenial(request.principal) : undefined)
       if (denial !== undefined && !mayBeOwner(declared, request)) return sendDenial(shared, reply, declared, denial)
       const wasSure = shared.registry.cluster.policy.certainty === 'sure'

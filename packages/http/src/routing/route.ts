@@ -39,6 +39,8 @@ export interface RouteRules {
   readonly admitsCallers?: true
   /** Also admits a request that the cluster key has signed, in place of an admin. */
   readonly admitsClusterKey?: true
+  /** The clients of Zynd use it, so it also exists below `/t/TOKEN`. */
+  readonly isOfZynd?: true
   /** Answers a caller that may not read as if nothing had this id. Zynd's SDKs then register, but stop at a 401. */
   readonly absentCode?: 'entity_not_found' | 'developer_not_found' | 'service_not_found'
   /**

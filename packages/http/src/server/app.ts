@@ -5,8 +5,9 @@
  * overload check → body → turn → route → metrics.
  */
 
-import { CONTENTS_MEDIA_TYPE, cutText, fail } from '@rollcall/protocol'
+import { CONTENTS_MEDIA_TYPE, cutText, fail, withoutTokens } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
+import { takeUrlToken } from '../access/url-token.ts'
 import { requestIdOf } from '../request-id.ts'
 import { pathOfRoute } from '../routing/route.ts'
 import { takeRawBodies } from './body.ts'
@@ -40,6 +41,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
   const app = Fastify({
     logger: false,
     genReqId: (request) => requestIdOf(request, context.random),
+    rewriteUrl: takeUrlToken,
     bodyLimit: settings.limits.bodyBytes,
     requestTimeout: settings.limits.requestTimeoutMs,
     http,
@@ -51,7 +53,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     // Invalid URLs do not reach the hooks.
     frameworkErrors: (error, request, reply) => {
       setCommonHeaders(request, reply, settings.security.corsOrigins)
-      sendFailure(reply, fail('malformed', cutText(error.message, 300)))
+      sendFailure(reply, fail('malformed', cutText(withoutTokens(error.message), 300)))
     },
   })
   app.server.on('connection', () => context.queue.noteConnection())
@@ -102,7 +104,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
 }
 
 const loggedPath = ({ url, declared }: FastifyRequest): string =>
-  declared?.hasSecretQuery === true ? (url.split('?')[0] ?? '') : url
+  withoutTokens(declared?.hasSecretQuery === true ? (url.split('?')[0] ?? '') : url)
 
 const observe = (context: Transport, request: FastifyRequest, reply: FastifyReply): void => {
   const { declared } = request

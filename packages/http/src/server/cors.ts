@@ -11,13 +11,16 @@ const PREFLIGHT = {
   'access-control-max-age': '600',
 }
 
+/** A page that has a token may use it. Without one, it reads only the refusal of `WebPages`. */
+const admitsAnyOrigin = (origins: readonly string[]): boolean => origins.length === 0 || origins.includes('*')
+
 export const setCommonHeaders = (request: FastifyRequest, reply: FastifyReply, origins: readonly string[]): void => {
   reply.header('x-request-id', request.id)
   reply.header('x-content-type-options', 'nosniff')
   reply.header('referrer-policy', 'no-referrer')
   reply.header('cache-control', 'no-store')
   if (request.declared?.hasCors === false) return
-  if (origins.includes('*')) reply.header('access-control-allow-origin', '*')
+  if (admitsAnyOrigin(origins)) reply.header('access-control-allow-origin', '*')
   else {
     const { origin } = request.headers
     reply.header('vary', 'Origin')
@@ -42,6 +45,6 @@ export const originFailure = (
   { headers: { origin } }: FastifyRequest,
   origins: readonly string[],
 ): Failure | undefined =>
-  origin === undefined || origins.includes('*') || origins.includes(origin)
+  origin === undefined || admitsAnyOrigin(origins) || origins.includes(origin)
     ? undefined
     : fail('forbidden', `the origin ${quoteText(origin)} is not in security.cors_origins`)

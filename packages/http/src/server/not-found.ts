@@ -1,5 +1,5 @@
 /** Responds to unmatched requests: 405 with `Allow` if the path supports other methods, else 404. */
-import { cutText, fail } from '@rollcall/protocol'
+import { cutText, fail, withoutTokens } from '@rollcall/protocol'
 import type { FastifyInstance, RouteOptions } from 'fastify'
 import { sendFailure } from './errors.ts'
 
@@ -15,7 +15,8 @@ export const handleUnknownRoutes = (app: FastifyInstance): void => {
   app.setNotFoundHandler((request, reply) => {
     const path = (request.url.split('?')[0] ?? '').replace(/\/{2,}/g, '/').replace(/(?<=.)\/$/, '')
     const methods = [...served.values()].find((entry) => entry.pattern.test(path))?.methods
-    if (methods === undefined) return sendFailure(reply, fail('not_found', `no such path: ${cutText(path, 200)}`))
+    if (methods === undefined)
+      return sendFailure(reply, fail('not_found', `no such path: ${cutText(withoutTokens(path), 200)}`))
     const allow = [...methods].join(', ')
     reply.header('allow', allow)
     return sendFailure(reply, fail('method_not_allowed', `method ${request.method} not allowed; allowed: ${allow}`))

@@ -33,7 +33,7 @@ const entry = (setting: Setting, name: string): string =>
     comment(setting.reason),
     comment(`${capital(describeAllowed(setting))}. ${environmentName(setting.key)}`),
     ...(setting.kind === 'tables' ? [comment(`Each is a [[${setting.key}]]; see docs/settings.md.`)] : []),
-    setting.kind === 'tables' || setting.kind === 'pairs'
+    setting.kind === 'tables' || setting.kind === 'pairs' || (setting.kind === 'choice' && setting.default === '')
       ? `# ${name} = ${JSON.stringify(setting.default)}`
       : stringify({ [name]: setting.default }).trim(),
   ].join('\n')

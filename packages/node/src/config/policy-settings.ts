@@ -16,8 +16,6 @@ const OTHER_KEYS = ['registration.policy', 'registration.developers', 'log.calls
 const OF_POLICY: readonly Setting[] = SETTINGS.filter(
   ({ key }) => key.startsWith('access.') || OTHER_KEYS.includes(key),
 )
-/** Written also if they have their default, so that a reviewer sees that the cluster is open. */
-const ALWAYS_WRITTEN = ['access.read', 'registration.policy']
 const OWN_FILE = "belongs in each node's own file"
 
 /** @param given values by key, such as `access.read`. */
@@ -115,7 +113,7 @@ const written = (settings: readonly Setting[], values: Table): Table =>
     settings.flatMap((setting) => {
       const name = setting.key.replace(/^\w+\./, '')
       const value = values[propertyName(name)] ?? setting.default
-      if (JSON.stringify(value) === JSON.stringify(setting.default) && !ALWAYS_WRITTEN.includes(setting.key)) return []
+      if (JSON.stringify(value) === JSON.stringify(setting.default)) return []
       return [
         [
           name,

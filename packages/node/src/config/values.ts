@@ -41,7 +41,7 @@ export const describeAllowed = (setting: Setting): string => {
 const itemOf = ({ key, reason, format, choices }: ListSetting): Setting =>
   choices === undefined
     ? { key, reason, kind: 'text', default: '', ...(format && { format }) }
-    : { key, reason, kind: 'choice', default: '', choices }
+    : { key, reason, kind: 'choice', default: choices[0] ?? '', choices }
 
 const INVALID = { cause: '' } as const
 
@@ -65,7 +65,7 @@ export const readValue = (setting: Setting, raw: unknown, home: string): Reading
       return /^(?:false|f|no|n|off|0|disabled?)$/.test(word) ? { value: false } : INVALID
     case 'choice': {
       const value = word === 'warning' ? 'warn' : word
-      return setting.choices.includes(value) ? { value } : INVALID
+      return setting.choices.includes(value) || value === setting.default ? { value } : INVALID
     }
     default:
       return readNumber(setting, word)

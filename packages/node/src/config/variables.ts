@@ -14,6 +14,7 @@ const OTHERS = [
   'CONFIG',
   'JOIN',
   'REGISTRY_URL',
+  'BROWSER_URL',
   'KEY',
   'ADMIN_TOKEN',
   'TOKEN',

@@ -102,6 +102,10 @@ export class ClusterService implements Cluster {
     return this.#init.state.self
   }
 
+  noteTokenless(address: string): void {
+    this.#init.health.tokenless.note(address)
+  }
+
   self(): NodeView {
     return this.#init.views.node()
   }

@@ -1,4 +1,5 @@
 /** Judges the cluster as this node sees it, and reports it in metrics and in the log (S3). */
+
 import {
   type Clock,
   type ClusterView,
@@ -17,6 +18,7 @@ import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
 import type { DormantSync } from './dormant-sync.ts'
 import type { TokenUse } from './token-use.ts'
+import type { Tokenless } from './tokenless.ts'
 import { warningsOf } from './warnings.ts'
 
 export interface ClusterHealthInit {
@@ -28,6 +30,7 @@ export interface ClusterHealthInit {
   readonly metrics: Metrics
   readonly agreement: Agreement
   readonly tokenUse: TokenUse
+  readonly tokenless: Tokenless
   readonly dormant: Pick<DormantSync, 'isBehind'>
   /** Returns why the answers of this node could be wrong; undefined if they are not. */
   readonly ownProblem: () => string | undefined
@@ -37,6 +40,7 @@ export type Health = Omit<ClusterView, 'nodes'>
 
 export class ClusterHealth {
   readonly tokenUse: TokenUse
+  readonly tokenless: Tokenless
   searchModel: ClusterView['searchModel']
   readonly #init: ClusterHealthInit
   /** Warnings that were logged and still apply. */
@@ -45,6 +49,7 @@ export class ClusterHealth {
   constructor(init: ClusterHealthInit) {
     this.#init = init
     this.tokenUse = init.tokenUse
+    this.tokenless = init.tokenless
   }
 
   view(): Health {
@@ -80,6 +85,7 @@ export class ClusterHealth {
       ...(searchModel && { searchModel }),
       whole: isWhole,
       warnings,
+      tokenless: this.tokenless.atAllNodes(state, settings.name),
       healthy: disagreements.length === 0 && isWhole && !isSevere && problem === undefined,
     }
   }

@@ -17,9 +17,11 @@ import {
 const TIMEOUT_MS = 2_000
 const ANSWER_BYTES_MAX: number = 2 * POLICY_LIMITS.textBytesMax
 const ISSUERS_MAX = 64
+const KEYS_MAX = 64
+const KEY_CHARS_MAX = 64
 
 export const answerOwnSettings = ({ own }: RegistryState): Uint8Array =>
-  encode([formatPolicySettings(own.settings), own.keysInFiles])
+  encode([formatPolicySettings(own.settings), own.keysInFiles, own.unset])
 
 /** Resolves with undefined if the peer is away. */
 export const askOwnSettings = async (
@@ -32,8 +34,9 @@ export const askOwnSettings = async (
     const own = decodeWith('settings', answer, ANSWER_BYTES_MAX, (reader) => {
       const settings = parsePolicySettings(reader.text('settings', ANSWER_BYTES_MAX))
       const keysInFiles = reader.list('issuers', ISSUERS_MAX, (items) => items.text('issuer', ANSWER_BYTES_MAX))
+      const unset = reader.hasMore() ? reader.list('unset', KEYS_MAX, (items) => items.text('key', KEY_CHARS_MAX)) : []
       reader.skipRest()
-      return { settings, keysInFiles }
+      return { settings, keysInFiles, unset }
     })
     return own.ok ? own.value : undefined
   } catch (error) {

@@ -1,4 +1,5 @@
 /** Connects gossip, status, sync and requests of peers to the mesh, and schedules syncs. */
+
 import type {
   AuditHead,
   Clock,
@@ -47,6 +48,7 @@ import { Intake } from './sync/intake.ts'
 import { SyncServer } from './sync/server.ts'
 import { SyncLock } from './sync/sync-lock.ts'
 import type { TokenUse } from './token-use.ts'
+import type { Tokenless } from './tokenless.ts'
 
 export interface PeersInit {
   readonly state: RegistryState
@@ -64,6 +66,7 @@ export interface PeersInit {
   readonly audit: StoredAuditChain
   readonly changes: ChangeLog
   readonly tokenUse: TokenUse
+  readonly tokenless: Tokenless
   readonly timers: Timers
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>

@@ -1,4 +1,5 @@
 /** Exchanges reports with the connected peers (V4): on a new connection, after a change, and before they expire. */
+
 import {
   type Clock,
   dueCutoffMs,
@@ -24,6 +25,7 @@ import type { DormantSync } from './dormant-sync.ts'
 import { fingerprintsOfAccess } from './own-settings.ts'
 import { digestOfRules } from './rule-sync.ts'
 import type { TokenUse } from './token-use.ts'
+import type { Tokenless } from './tokenless.ts'
 
 export interface ReportExchangeInit {
   readonly state: RegistryState
@@ -33,6 +35,7 @@ export interface ReportExchangeInit {
   readonly log: Log
   readonly dormant: Pick<DormantSync, 'isBehind'>
   readonly tokenUse: TokenUse
+  readonly tokenless: Tokenless
   readonly submit: (event: RegistryInput) => boolean
   readonly onReport: (peer: NodeId, report: Report) => void
 }
@@ -137,6 +140,7 @@ export class ReportExchange {
       isOpenToAll: isOpenToAll(state.policy),
       hasPolicy: state.policy.applied.length > 0,
       access: fingerprintsOfAccess(state),
+      tokenless: this.#init.tokenless.here(),
       supported: FEATURE_NAMES,
       used: [...state.usedFeatures],
       settings: sharedSettings(settings),

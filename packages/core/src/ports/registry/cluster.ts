@@ -48,6 +48,8 @@ export interface Cluster {
     /** Returns the tokens that expire soon, and that this node or a connected one has seen lately. */
     expiring(): readonly ClusterToken[]
   }
+  /** Notes that a request from this address was refused because it had no token. */
+  noteTokenless(address: string): void
   readonly teams: Pick<ManagedTeams, 'get' | 'list' | 'denial'>
   /** Returns the managed team of the entity that has this key, or else the developer that has it. */
   developerOfKey(publicKey: Uint8Array): DeveloperId
@@ -137,6 +139,13 @@ export interface ClusterView {
   readonly nodes: readonly ClusterNodeView[]
   /** That of this node. */
   readonly searchModel?: SearchModel | undefined
+  readonly tokenless: readonly TokenlessCallers[]
+}
+
+/** The addresses that one node has lately refused for lack of a token. */
+export interface TokenlessCallers {
+  readonly node: string
+  readonly addresses: readonly string[]
 }
 
 /** Kinds of warnings, each with true if answers of the cluster can be wrong because of it. Append only. */

@@ -19,7 +19,10 @@ export interface ClusterPolicy {
 }
 
 export interface OwnSettings {
+  /** What the node follows while the cluster has no policy. */
   readonly settings: PolicySettings
+  /** Keys of those that are only defaults, and so give way to a policy. */
+  readonly unset: readonly string[]
   /** The issuers whose keys the node reads from a file. */
   readonly keysInFiles: readonly string[]
 }

@@ -11,8 +11,10 @@ export interface Principal {
   readonly scopes: readonly Scope[]
   /** Developers for which the caller acts. With the scope `register`, it registers only under these, if there are any. */
   readonly teams: readonly DeveloperId[]
-  /** Replaces `teams` for registrations. */
-  readonly registersUnder?: readonly DeveloperId[]
+  /** Those of `teams` for which the caller may write, if that is not all of them. */
+  readonly writesUnder?: readonly DeveloperId[]
+  /** Beside its teams, the caller may register what belongs to no managed team. */
+  readonly isUnbound?: true
   /** The caller has proven the cluster key. */
   readonly hasClusterKey?: true
   /** Only this node knows the token. */
@@ -43,12 +45,9 @@ export const isOperator = (principal: Principal): boolean =>
   principal.hasClusterKey === true || allows(principal, 'admin')
 
 /** Returns true if the caller is one of this team and may change what it owns. */
-export const writesFor = (principal: Principal, team: DeveloperId | undefined): boolean => {
-  const { teams, registersUnder = [] } = principal
-  const own = registersUnder.length > 0 ? registersUnder : teams
-  return allows(principal, 'register') && team !== undefined && own.includes(team)
-}
+export const writesFor = (principal: Principal, team: DeveloperId | undefined): boolean =>
+  allows(principal, 'register') && team !== undefined && (principal.writesUnder ?? principal.teams).includes(team)
 
-/** Returns the principal with the teams under which it may register. */
-export const asRegistrant = (principal: Principal): Principal =>
-  principal.registersUnder === undefined ? principal : { ...principal, teams: principal.registersUnder }
+/** Returns the only developers under which the caller may register, or none if it is not bound to any. */
+export const boundTeamsOf = ({ teams, writesUnder = teams, isUnbound }: Principal): readonly DeveloperId[] =>
+  isUnbound ? [] : writesUnder
