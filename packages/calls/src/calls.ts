@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import type { CatalogService, EntityView } from '@rollcall/core'
-import { rateLimited } from '@rollcall/http'
+import { partOfHeap } from '@rollcall/http'
 import {
   CALL_LIMITS,
   type CallOutcome,
@@ -26,11 +26,10 @@ import type { NamedTool } from './tool-id.ts'
 import type { Caller, McpCall } from './tools.ts'
 
 const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
-/** Of the arguments of all open calls. */
-const HELD_BYTES_MAX = 128 * 1024 * 1024
 /** Of what a message has beside its arguments. */
 const AROUND_BYTES_MAX = 4 * 1024
-const HOLDERS_MAX = 100_000
+/** An entry takes up to 512 bytes. */
+const HOLDERS_MAX = Math.min(100_000, partOfHeap(1 / 32 / 512))
 const LISTEN_CHARS_MAX = 64 * 1024
 
 const CANCELED = fail('call_interrupted', 'the call was canceled, and may have run')
@@ -59,7 +58,6 @@ export class Calls {
   readonly #open = new ShortLivedMap<number, readonly [Caller, AbortController]>()
   /** Those that only wait for notifications. */
   readonly #streams = new Set<AbortController>()
-  #heldBytes = 0
   #lastNumber = 0
 
   constructor(host: CallsHost, dispatcher: Dispatcher, recorder: CallRecorder) {
@@ -114,11 +112,9 @@ export class Calls {
     const { clock, authenticator, metrics } = this.#host
     const bytes = Buffer.byteLength(call.message?.text ?? '')
     if (bytes > argumentsBytesMax + AROUND_BYTES_MAX) return TOO_LARGE
-    if (this.#heldBytes + bytes > HELD_BYTES_MAX) return rateLimited('too many calls with large arguments are open', 1)
     const ending = endingOf(call)
     const stopTimer = clock.schedule(durationMsMax, () => ending.abort(TOO_LONG))
     const stopWatching = authenticator.watchRevocation(call.caller, () => ending.abort(TOKEN_ENDED))
-    this.#heldBytes += bytes
     const number = ++this.#lastNumber
     this.#open.set(number, [call, ending])
     metrics.gauge('tool_calls_open', this.#open.size)
@@ -127,7 +123,6 @@ export class Calls {
     } finally {
       stopTimer()
       stopWatching()
-      this.#heldBytes -= bytes
       this.#open.delete(number)
       metrics.gauge('tool_calls_open', this.#open.size)
     }

@@ -8,6 +8,7 @@ import type { Authenticator } from './access/authenticator.ts'
 import type { Login } from './access/login.ts'
 import { ReadAccess } from './access/read-access.ts'
 import { WebPages } from './access/web-pages.ts'
+import { partOfHeap } from './heap.ts'
 
 export interface HttpContext extends ContextInit {
   readonly readAccess: ReadAccess
@@ -40,6 +41,10 @@ export interface NodeInfo {
 
 /** Limits that operators cannot set. */
 export interface HttpTuning {
+  /** Maximum heap for the bodies of all open requests. Beyond it, large requests are refused. */
+  readonly bodyHeapBytesMax: number
+  /** Beyond this number, new connections are closed. */
+  readonly connectionsMax: number
   /** Maximum bytes buffered for all clients together. Beyond it, connections are closed. */
   readonly unreadBytesMax: number
   /** Maximum bytes buffered for the clients of one address. */
@@ -50,9 +55,15 @@ export interface HttpTuning {
   readonly stopTimeoutMs: number
 }
 
+/** Twice as many connections as the node has room for entities, each of which may have a socket. */
+const CONNECTION_HEAP_BYTES = 8 * 1024
+
 export const HTTP_TUNING: HttpTuning = {
-  unreadBytesMax: 256 * 1024 * 1024,
-  unreadBytesPerAddressMax: 64 * 1024 * 1024,
+  // Entities may take half of the heap.
+  bodyHeapBytesMax: partOfHeap(1 / 4),
+  connectionsMax: partOfHeap(1 / CONNECTION_HEAP_BYTES),
+  unreadBytesMax: partOfHeap(1 / 4, 256 * 1024 * 1024),
+  unreadBytesPerAddressMax: partOfHeap(1 / 8, 64 * 1024 * 1024),
   unreadTimeoutMs: 30_000,
   stopTimeoutMs: 5_000,
 }

@@ -1,7 +1,8 @@
 /** Accepts the tokens of OpenID Connect issuers. A signature is verified once, so that reads keep their rate. */
+
 import { hash } from 'node:crypto'
 import { type Clock, holder, type Principal, type RuleBook } from '@rollcall/core'
-import { SUBJECT_CHARS_MAX, type TokenSource } from '@rollcall/http'
+import { partOfHeap, SUBJECT_CHARS_MAX, type TokenSource } from '@rollcall/http'
 import { fail, LIMITS, ok, quoteText, type Result } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { describeClaims, noteOf } from './claims.ts'
@@ -30,7 +31,7 @@ interface Known extends Verified {
 }
 
 /** Sum of the lengths of the cached tokens: about 16,000 usual ones. */
-const CACHE_CHARS_MAX = 16 * 1024 * 1024
+const CACHE_CHARS_MAX = partOfHeap(1 / 64, 16 * 1024 * 1024)
 /** Handles change their holders, so the teams of a token are looked up again after this time. */
 const MAPPING_MS = 5_000
 

@@ -1,4 +1,5 @@
 /** Reads the answer of a watcher. The node parses the line of each frame, and leaves the body as it is. */
+import { partOfHeap } from '@rollcall/http'
 import {
   asOneLine,
   CALL_BROKE,
@@ -26,7 +27,7 @@ export type OnFrame = (frame: NodeFrame) => Promise<void> | undefined
 /** The watcher limits the characters of a message, each of which can take three bytes. */
 const PART_BYTES_MAX = 3 * CALL_LIMITS.resultBytesMax + 64 * 1024
 /** Of all frames that are arriving. */
-const HELD_BYTES_MAX = 256 * 1024 * 1024
+const HELD_BYTES_MAX = partOfHeap(1 / 4, 256 * 1024 * 1024)
 const HOLDER_CHARS_MAX = 64
 const LINE_FEED = 10
 

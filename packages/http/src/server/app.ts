@@ -56,6 +56,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
       sendFailure(reply, fail('malformed', cutText(withoutTokens(error.message), 300)))
     },
   })
+  app.server.maxConnections = settings.connectionsMax
   app.server.on('connection', () => context.queue.noteConnection())
   app.decorateRequest('callerAddress', '')
   app.decorateRequest('arrivedMs', 0)
@@ -78,7 +79,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     if (request.declared?.cost === 'probe') return done()
     context.queue.enter(callerKeyOf(request), () => (request.raw.socket.destroyed ? void reply.hijack() : done()))
   })
-  takeRawBodies(app)
+  takeRawBodies(app, settings.bodyHeapBytesMax)
   app.addHook('onSend', (request, reply, payload, done) => {
     // Otherwise, the connection stays open and delays the stop.
     if (context.isStopping()) reply.header('connection', 'close')

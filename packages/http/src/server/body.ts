@@ -3,15 +3,15 @@
  * curl examples send JSON with the type of a form (zynd-wire.md §3, §4). Invalid UTF-8 is rejected, so that text and
  * bytes are equivalent except for a byte order mark.
  */
+import type { ServerResponse } from 'node:http'
 import { allows } from '@rollcall/core'
 import { CONTENTS_MEDIA_TYPE, fail, fromSavedUtf8, LIMITS } from '@rollcall/protocol'
 import type { FastifyBodyParser, FastifyInstance, FastifyRequest } from 'fastify'
-import { limitKeyOf } from '../address.ts'
+import { BodyBudget, FREE_BYTES, heapOf, leastHeapOf } from './body-budget.ts'
 import { FailureError } from './errors.ts'
+import { callerKeyOf } from './receive.ts'
 
-/** Bytes of all requests with contents that a node receives at a time, and of those from one address. */
-const LARGE_BYTES_MAX = 128 * 1024 * 1024
-const LARGE_BYTES_PER_ADDRESS_MAX = LARGE_BYTES_MAX / 4
+const NO_ROOM = fail('overloaded', 'this node holds too many large requests at once; the request was not executed')
 
 const asText: FastifyBodyParser<Buffer> = (_request, body, done) => {
   const text = fromSavedUtf8(body)
@@ -19,19 +19,28 @@ const asText: FastifyBodyParser<Buffer> = (_request, body, done) => {
   else done(new FailureError(fail('malformed', `invalid body: expected UTF-8 text, got ${encodingOf(body)}`)))
 }
 
-export const takeRawBodies = (app: FastifyInstance): void => {
-  app.removeAllContentTypeParsers()
-  app.addContentTypeParser('*', { parseAs: 'buffer' }, asText)
-  app.addContentTypeParser(CONTENTS_MEDIA_TYPE, { parseAs: 'buffer', bodyLimit: LIMITS.contentRequestBytesMax }, asText)
-  const large = { bytes: 0, byAddress: new Map<string, number>() }
-  const count = (address: string, bytes: number): void => {
-    const sum = (large.byAddress.get(address) ?? 0) + bytes
-    large.bytes += bytes
-    if (sum === 0) large.byAddress.delete(address)
-    else large.byAddress.set(address, sum)
+export const takeRawBodies = (app: FastifyInstance, heapBytesMax: number): void => {
+  const budget = new BodyBudget(heapBytesMax)
+  /** Fastify gives a parser no reply. */
+  const responses = new WeakMap<FastifyRequest, ServerResponse>()
+  const parse: FastifyBodyParser<Buffer> = (request, body, done) => {
+    const response = responses.get(request)
+    if (
+      body.length <= FREE_BYTES ||
+      response === undefined ||
+      budget.hold(response, callerKeyOf(request), heapOf(body))
+    )
+      return asText(request, body, done)
+    done(new FailureError(NO_ROOM))
   }
+  app.removeAllContentTypeParsers()
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, parse)
+  app.addContentTypeParser(CONTENTS_MEDIA_TYPE, { parseAs: 'buffer', bodyLimit: LIMITS.contentRequestBytesMax }, parse)
   app.addHook('onRequest', (request, reply, done) => {
     const { headers } = request.raw
+    const length =
+      headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : Number.POSITIVE_INFINITY
+    if (length > FREE_BYTES) responses.set(request, reply.raw)
     if (headers['content-type'] === undefined) return done()
     const hasContents =
       request.declared?.isCall === undefined
@@ -39,23 +48,10 @@ export const takeRawBodies = (app: FastifyInstance): void => {
         : allows(request.principal, 'call')
     // Fastify rejects an invalid Content-Type before it calls a custom parser.
     headers['content-type'] = hasContents ? CONTENTS_MEDIA_TYPE : 'application/json'
-    if (!hasContents) return done()
-    const bytes = Math.min(Number(headers['content-length'] ?? Number.POSITIVE_INFINITY), LIMITS.contentRequestBytesMax)
-    const address = limitKeyOf(request.callerAddress)
-    if (
-      large.bytes + bytes > LARGE_BYTES_MAX ||
-      (large.byAddress.get(address) ?? 0) + bytes > LARGE_BYTES_PER_ADDRESS_MAX
-    )
-      return done(
-        new FailureError(
-          fail('overloaded', 'this node is receiving too many large requests at once; the request was not executed'),
-        ),
-      )
-    count(address, bytes)
-    // A call can run for minutes after its body has arrived.
-    const holder = request.declared?.isCall === undefined ? reply.raw : request.raw
-    holder.once('close', () => count(address, -bytes))
-    done()
+    if (!hasContents || length <= FREE_BYTES) return done()
+    // A large body needs its room before it arrives. Without a length, it may be of any size.
+    const bytes = leastHeapOf(Math.min(length, LIMITS.contentRequestBytesMax))
+    done(budget.hold(reply.raw, callerKeyOf(request), bytes) ? undefined : new FailureError(NO_ROOM))
   })
   app.addHook('onSend', (_request, reply, payload, done) => {
     // Fastify closes the connection after a 413. With unread request data, that resets the connection and the client
