@@ -159,7 +159,7 @@ const walk = async (node: RunningNode, route: Route, asking: Asking) => {
 
 /** Ids of the routes without a token: pages, probes, logins, and the sockets of agents. */
 const OPEN =
-  /^(?:page |description |resource metadata |(?:getHealth|getReadiness|getLogin|getClientDocument|getRelay|open\w*(?:Socket|Session|Tunnel))$)/
+  /^(?:page |description |resource metadata |(?:getHealth|getReadiness|getLogin|getClientDocument|getRelay|showOnboarding|open\w*(?:Socket|Session|Tunnel))$)/
 
 test('P1: no route shows an entity to a stranger, and the same requests show it to a reader', async () => {
   const forgery = statementWriter(stranger.signer, systemClock)
@@ -239,8 +239,9 @@ test('P3: an open network reads its views, and nobody inherits the address of a 
     assert.match((await ask(`${url}/v1/search`, { from: OFFICE })).text, /access.open_views does not open api/)
     // The edge node itself has an open address.
     assert.equal((await ask(catalog)).status, 401)
-    for (const headers of [{ 'x-forwarded-for': OFFICE }, { via: '1.1 caddy' }, { origin: 'https://page.test' }])
+    for (const headers of [{ 'x-forwarded-for': OFFICE }, { via: '1.1 caddy' }])
       assert.equal((await ask(catalog, { from: OFFICE, headers })).status, 401, JSON.stringify(headers))
+    assert.equal((await ask(catalog, { from: OFFICE, headers: { origin: 'https://page.test' } })).status, 403)
     assert.equal((await ask(catalog, { headers: { 'x-consul-token': tokens.search } })).status, 200)
   }
 })

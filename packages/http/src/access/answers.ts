@@ -77,6 +77,8 @@ export const shownToCaller = (shared: HttpContext, reply: FastifyReply, result: 
 
 /** With these, a signed write tells whether its target exists, and whose it is. */
 const TELLING_STATUSES: readonly number[] = [401, 403, 404, 410]
+/** A name is looked up before the body is read, so for a name even these depend on whether it exists. */
+const TELLING_OF_NAMES: readonly number[] = [...TELLING_STATUSES, 400, 409, 422]
 
 /** At a closed node, a write without a token fails in one way, so that nobody can try out which names exist (P2). */
 const forStranger = (
@@ -86,7 +88,8 @@ const forStranger = (
 ): Result<unknown> => {
   if (result.ok || principal.id !== ANONYMOUS.id || declared?.cost !== 'write') return result
   const isClosed = registry.cluster.policy.current.registration.needsToken
-  if (!isClosed || !TELLING_STATUSES.includes(ERRORS[result.code].http)) return result
+  const telling = declared.endpoint.includes('/:id') ? TELLING_STATUSES : TELLING_OF_NAMES
+  if (!isClosed || !telling.includes(ERRORS[result.code].http)) return result
   if (declared.access === 'registrant') return registrationDenial(principal)
   return scopeDenial(
     principal,
