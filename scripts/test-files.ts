@@ -36,6 +36,7 @@ const LONG_RUN = [
   'test/zynd/python-sdk.test.ts',
   // These install the tarballs or upgrade releases, and so matter most before a release.
   'test/e2e/published.test.ts',
+  'test/releases/closing.test.ts',
   'test/releases/membership.test.ts',
   'test/releases/watchers.test.ts',
 ]

@@ -19,8 +19,8 @@ export const browserMissing: string | undefined = existsSync(CHROMIUM)
   : `${CHROMIUM} not found; install chromium or set CHROMIUM`
 
 /** Starts Chromium without its sandbox, which does not work for root in containers and CI. */
-export const launchBrowser = (): Promise<Browser> =>
-  chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
+export const launchBrowser = (args: readonly string[] = []): Promise<Browser> =>
+  chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox', ...args] })
 
 export const headline = (page: Page, text: string | RegExp): Promise<void> =>
   page.locator('h1').filter({ hasText: text }).waitFor()

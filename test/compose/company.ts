@@ -28,11 +28,11 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
         return true
       })
     /** The folder has a copy of the old key. */
-    const replaceKey = async (steps, withNewKey) => {
+    const replaceKey = async (steps) => {
       await machine.shell('env -u ROLLCALL_MESH_PORT rollcall token list --cluster --data .')
       await machine.shell(steps)
       await ready()
-      await machine.shell(`docker compose ${withNewKey} token mint --cluster --scope search`)
+      await machine.shell(`docker compose run --rm -T setup token mint --cluster --scope search`)
       for (const node of NODES)
         await assert.rejects(
           machine.shell(
@@ -41,8 +41,6 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
           /was replaced/,
         )
     }
-    await machine.shell('docker compose exec -T node-b cat /cluster/cluster.key > cluster.key')
-    await replaceKey(REKEY_AT_NODE, 'exec -T node-b rollcall')
     await guide.follow('With Compose', 0)
     await ready()
     const before = await starts()
@@ -52,8 +50,8 @@ export const checkCompany = async (compose: Compose): Promise<void> => {
     assert.deepEqual(await starts(), before)
     await guide.follow('3.')
     await guide.isListed()
-    await machine.shell(`rm cluster.key\n${COPY_KEY}`)
-    await replaceKey(REKEY_BY_SETUP, 'run --rm -T setup')
+    await machine.shell(COPY_KEY)
+    await replaceKey(REKEY_BY_SETUP)
     for (const node of NODES)
       assert.equal(await machine.shell(`docker compose exec -T ${node} find /cluster /data -name cluster.key`), '')
     await guide.isListed()
@@ -69,5 +67,5 @@ const blocksIn = (page, title) => {
     .find((text) => text.startsWith(title))
   return [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, code]) => `set -e\n${code}`)
 }
-const [REKEY_BY_SETUP, REKEY_AT_NODE] = blocksIn('docs/runbooks.md', 'A new key with Compose')
-const [COPY_KEY] = blocksIn('docs/deploy.md', 'Keep the key from the nodes')
+const [REKEY_BY_SETUP] = blocksIn('docs/runbooks.md', 'A new key with Compose')
+const [COPY_KEY] = blocksIn('docs/deploy.md', 'Where the cluster key is')

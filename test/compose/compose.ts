@@ -54,6 +54,10 @@ export class Compose {
       ROLLCALL_PROMETHEUS_IMAGE: PROMETHEUS_IMAGE,
       ROLLCALL_IMAGE: IMAGE,
       COMPOSE_PROJECT_NAME: project,
+      COMPOSE_PROFILES: 'demo',
+      // Most checks are about something other than access.
+      ROLLCALL_ACCESS_READ: 'everyone',
+      ROLLCALL_REGISTRATION_POLICY: 'open',
     }
     const files = ['docker-compose.yml']
     return new Compose({ command: composeCommand(), environment, project, ports, files, end: new AbortController() })
@@ -63,6 +67,12 @@ export class Compose {
   with(file: string, variables: Readonly<Record<string, string>> = {}): Compose {
     const { files, environment } = this.#init
     return new Compose({ ...this.#init, files: [...files, file], environment: { ...environment, ...variables } })
+  }
+
+  /** The same project as it is without any setting for access. */
+  get closed(): Compose {
+    const { ROLLCALL_ACCESS_READ: _, ROLLCALL_REGISTRATION_POLICY: __, ...environment } = this.#init.environment
+    return new Compose({ ...this.#init, environment })
   }
 
   get project(): string {
@@ -86,6 +96,11 @@ export class Compose {
   /** Runs a compose command. Its output is shown only if it fails. */
   async run(args: readonly string[], timeoutMs: number): Promise<void> {
     await this.#compose(args, timeoutMs)
+  }
+
+  /** Runs a command of rollcall in the service that has the cluster key, and resolves with its output. */
+  setup(...args: readonly string[]): Promise<string> {
+    return this.#compose(['run', '--rm', '-T', 'setup', ...args], DOCKER_MS)
   }
 
   /** Runs a docker command and resolves with its standard output. */

@@ -1,5 +1,6 @@
 /** Checks docker-compose.yml as released. */
 
+import assert from 'node:assert/strict'
 import { type Compose, IMAGE } from './compose.ts'
 import { checkContainedServer } from './contained-server.ts'
 import { checkIncidents } from './incidents.ts'
@@ -25,7 +26,7 @@ const OUT_MS = 10_000
 export const shippedChecks = (compose: Compose): readonly Check[] => [
   {
     name: 'the image can be built and every container starts',
-    run: () => compose.run(['up', '-d', '--build'], BUILD_MS),
+    run: () => compose.closed.run(['up', '-d', '--build'], BUILD_MS),
   },
   {
     name: 'all three nodes become healthy',
@@ -35,8 +36,20 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
         return states.every((state) => state === 'healthy') || `health: ${states.join(', ')}`
       }),
   },
-  { name: 'each node lists three nodes and reports convergence', run: () => allAgree(compose) },
-  { name: 'both demo agents are active on all three nodes', run: () => demoIsActiveOn(compose, NODES) },
+  {
+    name: 'the nodes are closed and have no cluster key, and one command prints a link that logs in',
+    run: async () => {
+      for (const node of NODES) {
+        const inNode = async (...args) =>
+          (await compose.docker(['exec', await compose.container(node), ...args])).trim()
+        const [url, token] = (await inNode('rollcall', 'dashboard')).split('/#token=')
+        const statusWith = async (headers) => (await fetch(`${url}/v1/services`, { headers })).status
+        assert.equal(url, compose.url(node))
+        assert.deepEqual([await statusWith({}), await statusWith({ authorization: `Bearer ${token}` })], [401, 200])
+        assert.equal(await inNode('find', '/cluster', '/data', '-name', 'cluster.key'), '')
+      }
+    },
+  },
   {
     name: 'the services of the demo answer calls of their tools',
     run: async () => {
@@ -49,6 +62,9 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
       }
     },
   },
+  { name: 'two variables open the cluster', run: () => compose.run(['up', '-d'], BUILD_MS) },
+  { name: 'each node lists three nodes and reports convergence', run: () => allAgree(compose) },
+  { name: 'both demo agents are active on all three nodes', run: () => demoIsActiveOn(compose, NODES) },
   {
     name: 'the demo service has three healthy instances, and a killed one is suspect on all nodes until it is replaced',
     run: async () => {
@@ -106,16 +122,14 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
   {
     name: 'C3, C4: a fourth node joins with an invitation and is disconnected within 10 s of its removal',
     run: async () => {
-      const onNodeA = async (...args: readonly string[]): Promise<string> =>
-        compose.docker(['exec', await compose.container('node-a'), 'rollcall', ...args])
-      const invitation = (await onNodeA('cluster', 'invite', '--quiet', '--address', 'node-a')).trim()
+      const invitation = (await compose.setup('cluster', 'invite', '--quiet', '--address', 'node-a')).trim()
       const container = await compose.start({ ROLLCALL_JOIN: invitation }, ['node', 'start', '--name', 'node-d'])
       let id: string | undefined
       await until(AGREE_MS, async () => {
         id = (await clusterOf(compose.url('node-b'))).nodes.find(({ name }) => name === 'node-d')?.id
         return id !== undefined || 'node-b does not know node-d'
       })
-      await onNodeA('cluster', 'remove', String(id))
+      await compose.setup('cluster', 'remove', String(id))
       await until(OUT_MS, async () => {
         const lists = await Promise.all(NODES.map((node) => clusterOf(compose.url(node))))
         return lists.every(({ nodes }) => nodes.length === NODES.length) || 'node-d is still listed'

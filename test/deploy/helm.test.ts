@@ -118,8 +118,16 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
   assert.deepEqual(await portsOf(server, 'registry-nodes'), [8080, 9001, 9102])
   assert.deepEqual(await portsOf(server, 'registry'), [8080, 8090], 'metrics are not offered beside the API')
 
-  const one = await deployed(desk, server, 'upgrade', 'registry', CHART, '--reset-values', '--set=replicas=1')
-  assertHas(one.settings, ['mesh.join=[]', 'metrics.listen=', 'registration.policy=open'])
+  const one = await deployed(
+    desk,
+    server,
+    'upgrade',
+    'registry',
+    CHART,
+    '--reset-values',
+    '--set=replicas=1,keylessNodes=false',
+  )
+  assertHas(one.settings, ['mesh.join=[]', 'metrics.listen=', 'registration.policy=', 'access.read='])
   assert.deepEqual([one.pod.terminationGracePeriodSeconds, one.metricsPort], [30, undefined])
   assert.equal(one.environment.NODE_OPTIONS, undefined)
   assert.ok(one.pod.containers[0].volumeMounts.some(({ name }) => name === 'cluster-key'))
@@ -131,7 +139,7 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
 
 /** No kubelet runs here, so a folder stands for each volume. */
 const checkKeyless = async (desk: Desk, server: ApiServer): Promise<void> => {
-  const { pod } = await deployed(desk, server, 'install', 'keyless', CHART, '--set=keylessNodes=true')
+  const { pod } = await deployed(desk, server, 'install', 'keyless', CHART)
   const [[setup], [node]] = [pod.initContainers, pod.containers]
   assert.deepEqual(node.volumeMounts, [{ name: 'data', mountPath: '/data' }])
   assert.equal(pod.volumes.find(({ name }) => name === 'cluster-key').secret.optional, true)

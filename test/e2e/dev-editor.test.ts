@@ -55,7 +55,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         const ofPage = await fetch(new URL('/v1/tools', servers.all.url), {
           headers: { origin: 'https://page.invalid' },
         })
-        assert.equal(ofPage.headers.get('access-control-allow-origin'), null)
+        assert.equal(ofPage.status, 403)
         assert.match(dev.stdout, /^2 of 4 servers work/m)
         const { call, text, use, client } = await editor(servers.all.url, servers.all.headers.Authorization.slice(7))
         await until(60_000, 'the remote server', async () => (await text('dev/ledger:echo', { text: 'hi' })) === 'hi')
@@ -72,7 +72,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         assert.match(await text('broken:any'), /is offline: node has exited with code 3/)
         await client.close()
         const found = await desk.call(['search', '--tools', 'echo', '--registry', new URL(servers.all.url).origin])
-        assert.match(found.stderr, /set ROLLCALL_TOKEN.*editor\.token/)
+        assert.match(found.stdout, /^dev\/ledger:echo +callable/m)
         const at = ['--registry', new URL(servers.all.url).origin]
         assert.match((await desk.call(['info', 'files', ...at])).stdout, /^dev\/files +healthy, 1 of 1 healthy/)
         assert.equal(JSON.parse((await desk.call(['info', 'files', '--json', ...at])).stdout).status, 'active')
@@ -81,8 +81,9 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
           assert.match(stderr, new RegExp(`entity_not_found: .* did you mean "${team}files:about"\\?`))
         }
         assert.match((await desk.call(['call', 'fiels:one:two', ...at])).stderr, /did you mean "files:one:two"\?/)
-        const refused = await desk.call(['call', 'files', 'about', '--registry', new URL(servers.all.url).origin])
-        assert.match(refused.stderr, /needs one\. Send a valid token; .*--token-file \.data\/cluster\/editor\.token/)
+        assert.match((await desk.call(['call', 'files', 'about', ...at])).stdout, /"pid"/)
+        const refused = await desk.call(['call', 'files', 'about', ...at], { HOME: desk.path('another-user') })
+        assert.match(refused.stderr, /needs one\. Send a valid token/)
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
         // The node is paused, as for a try of the failure detection.

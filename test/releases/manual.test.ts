@@ -26,6 +26,7 @@ describe(`the manual of ${RELEASE.version}`, () => {
     assert.equal(describeFindings(dead.filter(({ message }) => !REMOVED.test(message))), '')
   })
 
-  testTutorial(pageOf('docs/tutorial.md'))
+  // On the machine of a node, the command now has that node's token. The changelog gives this way to do without.
+  testTutorial(pageOf('docs/tutorial.md').replace(/(?<=unset ROLLCALL_TOKEN_FILE\n\$ npx rollcall ls)/, " --token ''"))
   describe('the programs for the client', () => testClientPrograms(pageOf('docs/client.md')))
 })

@@ -6,7 +6,7 @@ import { runCommand } from '../../packages/cli/src/program/main.ts'
 const TIMEOUT_MS = 5_000
 const ZONE = 'rollcall.internal'
 
-/** @param node `{ url, dns, token }`, where `dns` is the address of its DNS server. */
+/** @param node `{ url, dns, token }`, where `dns` is the address of its DNS server, if it has one. */
 export const surfacesOf = ({ url, dns, token }) => {
   const headers = {
     accept: 'application/json, text/event-stream',
@@ -37,7 +37,7 @@ export const surfacesOf = ({ url, dns, token }) => {
     return out
   }
   const resolver = new Resolver({ timeout: TIMEOUT_MS, tries: 1 })
-  resolver.setServers([dns])
+  if (dns !== undefined) resolver.setServers([dns])
   const texts = (name) =>
     resolver
       .resolveTxt(`${name}.${ZONE}`)
@@ -99,7 +99,9 @@ export const surfacesOf = ({ url, dns, token }) => {
     const before = await api(name)
     if (before === undefined) return undefined
     const answers = await Promise.all(
-      Object.entries(SURFACES).map(async ([surface, read]) => [surface, await read(name, before.service)]),
+      Object.entries(SURFACES)
+        .filter(([surface]) => surface !== 'dns' || dns !== undefined)
+        .map(async ([surface, read]) => [surface, await read(name, before.service)]),
     )
     const after = await api(name)
     const essence = (one) =>

@@ -1,12 +1,15 @@
 /** Zynd's Python SDK itself, unmodified, against a node with the default settings for heartbeats. */
+
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { DEFAULT_ACCESS } from '@rollcall/testkit'
+import { Desk } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster } from '../e2e/support/node-process.ts'
 import { until, within } from '../e2e/support/wait.ts'
@@ -113,4 +116,21 @@ test('Z5-start, Z4.1-post, Z4.1-diff, Z4.6-reply, Z6.1-frame, Z8-verify: the SDK
   const path = `/v1/entities/${newcomer.agentId}`
   await until(5_000, 'active', async () => (await fetchCall(cluster.node(0).url + path)).body.status === 'active')
   assert.equal((await fetchCall(closed.url + path)).status, 404)
+
+  // P11: at a node without settings, the SDK gets in by the URL that `token mint` prints.
+  const plain = await cluster.add({ settings: [...DEFAULT_ACCESS, 'cards.allow_private_addresses=true'] })
+  await plain.ready()
+  const mint = ['token', 'mint', '--cluster', '--scope', 'search,register', '--data', dirname(cluster.keyFile)]
+  const { stderr } = await new Desk(folder).call([...mint, '--registry', plain.url])
+  env.ZYND_REGISTRY_URL = /ZYND_REGISTRY_URL=(\S+)/.exec(stderr)?.[1] ?? assert.fail(stderr)
+  const invited = new Key('python invited')
+  await writeFile(env.KEY, keyFile(invited))
+  await startAgain()
+  const own = `${env.ZYND_REGISTRY_URL}/v1/entities/${invited.agentId}`
+  await until(5_000, 'active', async () => (await fetchCall(own)).body.status === 'active')
+  const ownCard = await fetchCall(`${own}/card`)
+  assert.deepEqual([ownCard.status, ownCard.text.includes('rcc_')], [200, false])
+  assert.match(await startAgain(), /no changes — skipping update/)
+  const caller = CALLER.replace('[found] =', '[found, *_] =')
+  assert.equal((await promisify(execFile)(python, ['-c', caller], { cwd: folder, env })).stdout.trim(), 'counted')
 })

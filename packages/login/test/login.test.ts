@@ -1,4 +1,5 @@
 /** Tests the tokens of issuers with an injected clock. test/browser/login.test.ts has the real provider. */
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
-import { holder } from '@rollcall/core'
+import { boundTeamsOf, holder, writesFor } from '@rollcall/core'
 import { type DeveloperId, LIMITS } from '@rollcall/protocol'
 import { CountingMetrics, inlineVerifier, ManualClock } from '@rollcall/testkit'
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
@@ -241,6 +242,18 @@ test('a grant needs all of its claims', () => {
     assert.ok(!applies({ repository_owner_id: '65', ...other } as Grant['claims']), JSON.stringify(other))
 })
 
+test('each grant counts alone: one that registers without teams gives no right in the teams of another', () => {
+  const [anywhere, reader] = [grant({ scopes: ['register'] }), grant({ scopes: ['search'], teams: [PAYMENTS] })]
+  const writer = grant({ scopes: ['register'], teams: [OTHER] })
+  const rightsWith = (...grants) => {
+    const person = holder({ subject: 'a', ...rightsOf({ sub: 'a' }, grants, teamOf) })
+    return [writesFor(person, PAYMENTS), writesFor(person, OTHER), boundTeamsOf(person)]
+  }
+  assert.deepEqual(rightsWith(anywhere, reader), [false, false, []])
+  assert.deepEqual(rightsWith(anywhere, reader, writer), [false, true, []])
+  assert.deepEqual(rightsWith(reader, writer), [false, true, [OTHER]])
+})
+
 test('grants add up, and one whose teams are unknown does not allow registrations', () => {
   const own = grant({ scopes: ['search', 'register'], teamsClaim: 'groups' })
   const grants = [own, grant({ claims: { groups: 'bots' }, scopes: ['call'], teams: [OTHER] })]
@@ -250,7 +263,7 @@ test('grants add up, and one whose teams are unknown does not allow registration
     writesUnder: [PAYMENTS],
   })
   const context = {
-    registry: { cluster: { policy: { current: { registration: { needsToken: true } } } } },
+    registry: { cluster: { teams: new Map(), policy: { current: { registration: { needsToken: true } } } } },
   } as GatewayContext
   const bot = holder({
     subject: 'a',

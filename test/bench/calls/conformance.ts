@@ -54,7 +54,7 @@ export const conformance = async ({ say }) => {
   if (!command || !server) throw new Error('set ROLLCALL_CONFORMANCE and ROLLCALL_CONFORMANCE_SERVER')
   const port = await freePort()
   const origin = `http://127.0.0.1:${port}`
-  // By default, any web page may ask a node, and only the token keeps it from calling. One scenario expects a list of origins.
+  // One scenario expects a foreign page to be refused. The proxy gives that page a token, so only a list of origins refuses it.
   return onStage(2, [`security.cors_origins=${origin}`], async ({ desk, urls, env, mint, watch }) => {
     env.ROLLCALL_REGISTRY_URL = urls[0]
     watch('reference', [{ name: 'reference', url: server, resources: true, roots: true }])

@@ -29,6 +29,7 @@ export async function wiped(world: World, what: 'store' | 'volume'): Promise<str
     { '/data': NODE },
     what === 'store' ? 'test -d /data/store && rm -rf /data/store' : 'rm -rf /data/*',
   )
+  if (what === 'volume') await world.compose.setup()
   await world.compose.run(['start', NODE], STOP_MS)
 
   const startMs = performance.now()
@@ -40,6 +41,6 @@ export async function wiped(world: World, what: 'store' | 'volume'): Promise<str
   assert.equal(id === (await nodeIdOf(world.compose.url(NODE))), what === 'store', 'the node id depends on the key')
   await world.correct(left())
   // After each restart, the nodes would wait for the former one for a whole threshold before they report convergence.
-  if (what === 'volume') await world.compose.run(['exec', '-T', 'node-a', 'rollcall', 'cluster', 'remove', id], STOP_MS)
+  if (what === 'volume') await world.compose.setup('cluster', 'remove', id)
   return `ready ${ready} after its start, equal after ${equal}`
 }
