@@ -8,10 +8,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { DEFAULT_ACCESS } from '@rollcall/testkit'
-import { Desk } from '../../packages/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
-import { Cluster } from '../e2e/support/node-process.ts'
+import { Cluster, DEFAULT_ACCESS, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until, within } from '../e2e/support/wait.ts'
 import { pypiProgram } from '../pypi/install.ts'
 import { fetchCall } from './support/http.ts'
@@ -121,7 +119,7 @@ test('Z5-start, Z4.1-post, Z4.1-diff, Z4.6-reply, Z6.1-frame, Z8-verify: the SDK
   const plain = await cluster.add({ settings: [...DEFAULT_ACCESS, 'cards.allow_private_addresses=true'] })
   await plain.ready()
   const mint = ['token', 'mint', '--cluster', '--scope', 'search,register', '--data', dirname(cluster.keyFile)]
-  const { stderr } = await new Desk(folder).call([...mint, '--registry', plain.url])
+  const { stderr } = await promisify(execFile)(process.execPath, [ROLLCALL, ...mint, '--registry', plain.url], { env })
   env.ZYND_REGISTRY_URL = /ZYND_REGISTRY_URL=(\S+)/.exec(stderr)?.[1] ?? assert.fail(stderr)
   const invited = new Key('python invited')
   await writeFile(env.KEY, keyFile(invited))

@@ -86,9 +86,6 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
     '/v1/catalog/services?ns=team&peer=other': /^ns was ignored, peer was ignored$/,
     '/v1/health/service/one?pasing': /"pasing" was ignored; did you mean "passing"/,
     '/ard/agents?orderBy=name': /"orderBy" was ignored/,
-    '/ard/agents?filter=color=red': /"color".*the filter was ignored$/,
-    '/ard/agents?filter=type=a OR type=b': /joined by AND/,
-    '/ard/agents?filter=createdAfter>soon': /createdAfter/,
     '/ard/agents?_=123': /"_" was ignored/,
     '/v0.1/servers?serach=x': /"serach" was ignored; did you mean "search"/,
   }
@@ -99,11 +96,21 @@ test('a parameter that a view does not apply is refused or named', async (t) => 
   }
 })
 
+test('ARD refuses a filter that it cannot read, instead of answering with everything', async (t) => {
+  const { url } = await startViews(t)
+  const causes = { 'color=red': /"color/, 'type=a OR type=b': /joined by AND/, 'createdAfter>soon': /createdAfter/ }
+  for (const [filter, cause] of Object.entries(causes)) {
+    const response = await fetch(`${url}/ard/agents?filter=${filter}`)
+    assert.equal(response.status, 400)
+    assert.match(await response.text(), cause)
+  }
+  assert.equal((await postJson(`${url}/ard/search`, { query: { text: 'one', filter: 'type = a' } })).status, 400)
+})
+
 test('ARD answers despite a member of another type, and names it', async (t) => {
   const { add, url } = await startViews(t)
   add(1, { name: 'one' })
   const searches: readonly (readonly [object, found: number, RegExp])[] = [
-    [{ query: { text: 'one', filter: 'type = a' } }, 1, /^query.filter was ignored: expected an object$/],
     [{ query: { text: 'one', filter: { 'metadata.status': ['up'] } } }, 1, /^"up" in metadata.status was ignored/],
     [{ query: { text: 'one', filter: { version: 2 } } }, 0, /^values of "version" that are not strings/],
     [{ query: { text: 'one', filter: { label: 'a b' } } }, 0, /^label has the key "a b".*no entry matches$/],

@@ -28,6 +28,8 @@ export const killWithThisProcess = (child: ChildProcess, signal: NodeJS.Signals 
   child.once('exit', () => running.delete(child))
 }
 
+export { DEFAULT_ACCESS } from '@rollcall/testkit'
+
 export const ROLLCALL =
   process.env.ROLLCALL_TEST_PROGRAM ?? fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
 

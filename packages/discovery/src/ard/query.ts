@@ -55,7 +55,9 @@ const readQuery = (given: Json | undefined, warn: Warn): Result<CatalogQuery> =>
   const query = objectIn(given, 'query', warn)
   const text = TEXT.read(query.text ?? undefined, 'text')
   if (!text.ok) return text
-  const fields = objectIn(query.filter, 'query.filter', warn)
+  const fields = query.filter ?? {}
+  // Without its filter, the answer would have entries that the caller has ruled out.
+  if (!isJsonObject(fields)) return invalid('query.filter', 'expected an object')
   const { 'metadata.status': statuses, ...filter } = fields
   const problem = filterProblem(filter)
   if (problem !== undefined) return invalid('query.filter', problem)

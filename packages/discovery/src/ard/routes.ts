@@ -13,7 +13,6 @@ import {
   mapResult,
   type RouteDocs,
   type Values,
-  warn,
   withoutEmpty,
 } from '@rollcall/http'
 import type { RouteContext } from '@rollcall/module'
@@ -115,11 +114,12 @@ export const ardRoutes: readonly Route[] = [
     ...RULES,
     query: inOpenQuery(CATALOG_LIST),
     docs: docsOf('List the catalog (ARD)'),
-    handler: async ({ context, request, reply, query }) => {
+    handler: async ({ context, request, query }) => {
       const catalog = catalogOf(context)
-      if (!query.filter.ok) warn(reply, [`${query.filter.message}; the filter was ignored`])
-      const clauses = query.filter.ok ? query.filter.value : []
-      const checks = clauses.map((clause) => (typeof clause === 'function' ? clause : matches(clause, catalog)))
+      if (!query.filter.ok) return query.filter
+      const checks = query.filter.value.map((clause) =>
+        typeof clause === 'function' ? clause : matches(clause, catalog),
+      )
       const accepts = (entity: EntityView): boolean => checks.every((check) => check(entity))
       const found = await context.finder.routes({ context, request }, { text: '', ...pageOf(query) }, accepts)
       return mapResult(found, ({ hits, total, next }) => ({
