@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import type * as client from '@rollcall/client'
-import { Cluster } from '../e2e/support/node-process.ts'
+import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { browserMissing, type ClientPage, openClientPage } from './page.ts'
 
@@ -20,7 +20,7 @@ let opened: ClientPage
 
 before(async () => {
   if (skip !== false) return
-  cluster = await Cluster.start(2)
+  cluster = await Cluster.start(2, [...FAST, 'security.cors_origins=*'])
   opened = await openClientPage()
 })
 

@@ -20,7 +20,7 @@ let browser: Browser
 
 before(async () => {
   if (skip !== false) return
-  cluster = await Cluster.start(1, [])
+  cluster = await Cluster.start(1, ['security.cors_origins=*'])
   await agent.register(cluster.node(0).url)
   browser = await launchBrowser()
 })

@@ -83,7 +83,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         assert.match((await desk.call(['call', 'fiels:one:two', ...at])).stderr, /did you mean "files:one:two"\?/)
         assert.match((await desk.call(['call', 'files', 'about', ...at])).stdout, /"pid"/)
         const refused = await desk.call(['call', 'files', 'about', ...at], { HOME: desk.path('another-user') })
-        assert.match(refused.stderr, /needs one\. Send a valid token/)
+        assert.match(refused.stderr, /needs one\. .*Send a valid token/)
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
       } finally {
         // The node is paused, as for a try of the failure detection.

@@ -1,7 +1,9 @@
 /** Works through docs/operating.md and docs/runbooks.md with their own commands, on nodes that have the described problems. */
+
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { withOpenAccess } from '@rollcall/testkit'
 import type { Running } from '../../packages/cli/test/command.ts'
 import { SingleNodeAgent } from './support/beating.ts'
 import { hasConverged, stateOf } from './support/cluster-view.ts'
@@ -17,10 +19,9 @@ const TOKEN = 'ROLLCALL_ADMIN_TOKEN'
 const REGISTRY = 'ROLLCALL_REGISTRY_URL'
 
 const FAST_ENVIRONMENT = Object.fromEntries(
-  FAST.map((setting) => setting.split('=')).map(([key = '', value = '']) => [
-    `ROLLCALL_${key.replace('.', '_').toUpperCase()}`,
-    value,
-  ]),
+  withOpenAccess(FAST)
+    .map((setting) => setting.split('='))
+    .map(([key = '', value = '']) => [`ROLLCALL_${key.replace('.', '_').toUpperCase()}`, value]),
 )
 
 const machines: Machine[] = []
@@ -100,6 +101,8 @@ test('an operator starts a cluster', async () => {
   await node.printed(/started: API/)
   await until(20_000, 'converged', () => hasConverged(`http://${http}`, 1))
   await a.shell('test -f data/cluster.key')
+  a.set(REGISTRY, `http://${http}`)
+  await a.run('rollcall team create payments --data .', { '--data .': '--data data' })
   node.kill('SIGTERM')
 })
 

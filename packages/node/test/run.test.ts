@@ -7,6 +7,7 @@ import { dirname } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { NodeOptions } from '@rollcall/node'
+import { withOpenAccess } from '@rollcall/testkit'
 import { newFolder, optionsIn, readJson, removeFolders, until } from './node-kit.ts'
 
 const children: ChildProcess[] = []
@@ -51,7 +52,11 @@ describe('a node as a process', () => {
     const config = `${newFolder()}.toml`
     mkdirSync(dirname(config), { recursive: true })
     writeFileSync(config, '')
-    const { child, written, ended } = run({ ...optionsIn(newFolder()), config, set: ['log.level=info'] })
+    const { child, written, ended } = run({
+      ...optionsIn(newFolder()),
+      config,
+      set: withOpenAccess(['log.level=info']),
+    })
     const url = await started(written)
     for (const [text, count] of [
       [`webhook_url = "${url}/hook"`, 1],
