@@ -4,7 +4,7 @@ import {
   ERRORS,
   type ErrorCode,
   FIELDS,
-  GOODBYE_REASONS,
+  INACTIVE_REASONS,
   INSTANCE_STATES,
   OPTIONAL_FIELDS,
   type OptionalField,
@@ -115,8 +115,9 @@ export const EntitySchema = Type.Object(
     suspect: Type.Boolean({ description: 'True if the entity is active, but its connection is lost.' }),
     inactive_reason: Type.Optional(
       Type.String({
-        enum: [...GOODBYE_REASONS, 'goodbye', 'silence'],
-        description: 'The reason that the goodbye stated, goodbye if it stated none, or silence without a goodbye.',
+        enum: INACTIVE_REASONS,
+        description:
+          'The reason that the goodbye stated, goodbye if it stated none, silence without a goodbye, or revoked if an admin took it out of routing.',
       }),
     ),
     state: OneOf(INSTANCE_STATES, { description: 'Health by the word of this entity alone.' }),

@@ -52,6 +52,25 @@ export type ConfirmationJson = Static<typeof ConfirmationSchema>
 export const RuleOutcomeSchema = Type.Object({ changed: Type.Boolean(), ...ConfirmationSchema.properties, unconfirmed })
 export type RuleOutcomeJson = Static<typeof RuleOutcomeSchema>
 
+export const RevokedSchema = Type.Object({
+  ...RuleOutcomeSchema.properties,
+  has_instances: Type.Optional(
+    Type.Boolean({
+      description:
+        'For a token that has revoked itself, and so cannot list its instances. Absent if the node cannot tell.',
+    }),
+  ),
+})
+export type RevokedJson = Static<typeof RevokedSchema>
+
+export const UnroutedSchema = Type.Object({
+  ...RuleOutcomeSchema.properties,
+  unrouted: Type.Array(Type.String(), {
+    description: 'Ids of the instances that this request has taken out of routing.',
+  }),
+})
+export type UnroutedJson = Static<typeof UnroutedSchema>
+
 const DefinitionSchema = Type.Object({
   kind: kinds(['tool', 'instructions', 'summary', 'tags']),
   name: Type.Optional(Type.String({ description: 'Of a tool.' })),

@@ -14,9 +14,11 @@ import type {
   ConnectionListJson,
   DiagnosisJson,
   RestartJson,
+  RevokedJson,
   RuleOutcomeJson,
   RulesAppliedJson,
   ServiceRulesJson,
+  UnroutedJson,
   WantedRulesJson,
 } from '@rollcall/answers'
 import {
@@ -404,8 +406,15 @@ export class RollcallClient {
   }
 
   /** Revokes a token of the cluster without the cluster key. @param token that token itself, or one of an admin. */
-  revokeToken(id: string, token: string): Promise<RuleOutcomeJson> {
-    return this.#change('POST', '/v1/cluster/revocations', { id }, token)
+  async revokeToken(id: string, token: string): Promise<RevokedJson> {
+    const request = { body: JSON.stringify({ id }), adminToken: token, waitMs: LOGS_WAIT_MS }
+    return (await this.#send({ method: 'POST', path: '/v1/cluster/revocations', ...request })) as RevokedJson
+  }
+
+  /** Takes up to 500 instances of a revoked token out of routing. Needs an admin. */
+  async unrouteInstances(tokenId: string, adminToken: string): Promise<UnroutedJson> {
+    const request = { body: JSON.stringify({ id: tokenId }), adminToken, waitMs: LOGS_WAIT_MS }
+    return (await this.#send({ method: 'POST', path: '/v1/cluster/revocations/instances', ...request })) as UnroutedJson
   }
 
   /** Lists the services that ask for a login or a key, or only this one, and whether the caller has connected them. */
@@ -549,6 +558,9 @@ export class RollcallClient {
 
 /** Extracts the options that all calls share. */
 const pick = ({ signal }: CallOptions): CallOptions => (signal === undefined ? {} : { signal })
+
+/** A node waits this long for the audit logs of the others, and then for their confirmation. */
+const LOGS_WAIT_MS = 14_000
 
 const ABSENT: ReadonlySet<string> = new Set(['entity_not_found', 'entity_deregistered'])
 

@@ -33,6 +33,7 @@ export interface RollcallErrorInit {
   readonly details?: JsonObject | undefined
   /** Value of the Retry-After header in milliseconds. */
   readonly retryAfterMs?: number | undefined
+  readonly mayHaveWritten?: boolean | undefined
   readonly cause?: unknown
 }
 
@@ -45,6 +46,8 @@ export class RollcallError extends Error {
   readonly registry: string | undefined
   readonly details: JsonObject | undefined
   readonly retryAfterMs: number | undefined
+  /** True if a node may have applied the write all the same, also one that was asked before the node of this error. */
+  readonly mayHaveWritten: boolean
 
   constructor(code: ClientErrorCode, message: string, init: RollcallErrorInit = {}) {
     super(message, init.cause === undefined ? undefined : { cause: init.cause })
@@ -56,6 +59,7 @@ export class RollcallError extends Error {
     this.registry = init.registry
     this.details = init.details
     this.retryAfterMs = init.retryAfterMs
+    this.mayHaveWritten = init.mayHaveWritten === true
   }
 }
 

@@ -50,6 +50,7 @@ test('routes for operators need their token, and edge nodes answer them themselv
     'requireApproval',
     'testAlerts',
     'unmuteService',
+    'unrouteInstances',
   ])
   for (const { endpoint, access, served } of guarded) {
     const [method = '', path = ''] = endpoint.split(' ')

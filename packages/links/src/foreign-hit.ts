@@ -8,6 +8,7 @@ import {
   type EntityRecord,
   fillContents,
   formatFqan,
+  INACTIVE_REASONS,
   type NodeId,
   nameProblem,
   parseFqan,
@@ -18,7 +19,7 @@ import {
 import { type Ranked, SIMILARITY_UNIT } from '@rollcall/search'
 import type { Link } from './link.ts'
 import type { LinkSet } from './links.ts'
-import { type AnswerJson, type HitJson, INACTIVE_REASONS, type Question } from './wire.ts'
+import type { AnswerJson, HitJson, Question } from './wire.ts'
 
 const TOOLS_SHOWN_MAX = 3
 const DESCRIPTION_CHARS_MAX = 200

@@ -1,5 +1,5 @@
 /** The messages between linked registries (X1, X3). Answers may have further members, so that later releases can add some. */
-import { GOODBYE_REASONS, LIMITS, STATUSES } from '@rollcall/protocol'
+import { LIMITS, STATUSES } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 
 /** Changes with the terms or the hash of a filter. A node does not use a filter of another format. */
@@ -92,8 +92,6 @@ const HitSchema = Type.Object({
   matched_tools: list(text(2 * LIMITS.toolNameCharsMax), 16),
 })
 export type HitJson = Static<typeof HitSchema>
-
-export const INACTIVE_REASONS = [...GOODBYE_REASONS, 'goodbye', 'silence'] as const
 
 export const AnswerSchema = Type.Object({
   node_id: text(64),

@@ -26,6 +26,9 @@ const revoke = (cluster: TestCluster, token: string): Promise<void> =>
 
 const TOKENS = ['rcc_first', 'rcc_second', 'rcc_kept'] as const
 
+/** A revocation also travels as a rule (P4c), so the first token is refused for good even then. */
+const BEFORE_DECISIONS = ['unauthenticated', 'node_not_ready', 'node_not_ready']
+
 const verdictsAt = (node: TestNode): Promise<unknown[]> =>
   Promise.all(
     TOKENS.map(async (token) => {
@@ -89,7 +92,7 @@ test('P4: a restarted node accepts no token until it has the decisions of a read
       withheld.has(protocol) ? { ok: false } : answer(protocol, body, from)
     await cluster.until(b.start())
     await cluster.pass(2_000)
-    assert.deepEqual(await verdictsAt(b), Array(3).fill('node_not_ready'))
+    assert.deepEqual(await verdictsAt(b), BEFORE_DECISIONS)
     withheld.delete('/rollcall/decisions/1')
     await cluster.pass(2_000)
     assert.deepEqual([b.isReady, await verdictsAt(b)], [false, ['unauthenticated', 'ok', 'ok']])
@@ -108,7 +111,7 @@ test('P4: a sync does not make a restarted node ready if fetching the decisions 
       protocol === '/rollcall/decisions/1' ? { ok: false } : answer(protocol, body, from)
     await cluster.until(b.start())
     await cluster.pass(2_000)
-    assert.deepEqual([b.isReady, await verdictsAt(b)], [false, Array(3).fill('node_not_ready')])
+    assert.deepEqual([b.isReady, await verdictsAt(b)], [false, BEFORE_DECISIONS])
     a.mesh.answer = answer
     await cluster.pass(6_000)
     assert.deepEqual([b.isReady, await verdictsAt(b)], [true, ['unauthenticated', 'ok', 'ok']])
@@ -139,7 +142,7 @@ const afterMissing = async (t, change, protocol) => {
 test('P4, S4d: a restarted edge node accepts no token, and vouches for none, until it has the decisions of a ready full node', async (t) => {
   const change = (cluster) => revoke(cluster, 'rcc_first')
   const { full, edge, heal, isReadyFor } = await afterMissing(t, change, '/rollcall/decisions/1')
-  for (const node of [edge, full]) assert.deepEqual(await verdictsAt(node), Array(3).fill('node_not_ready'))
+  for (const node of [edge, full]) assert.deepEqual(await verdictsAt(node), BEFORE_DECISIONS)
   assert.deepEqual([isReadyFor('reads'), isReadyFor('sessions'), edge.registry.rules.isCurrent], [false, true, false])
   await heal()
   assert.deepEqual([isReadyFor('reads'), await verdictsAt(edge)], [true, ['unauthenticated', 'ok', 'ok']])

@@ -1,5 +1,5 @@
 /** The one vocabulary of health, and the one function that derives it for an entity (H3). */
-import type { GoodbyeReason } from './beat.ts'
+import { GOODBYE_REASONS } from './beat.ts'
 import type { Verdict } from './watch.ts'
 
 export const INSTANCE_STATES = [
@@ -26,6 +26,7 @@ const CAUSES = {
   unobserved: 'no watcher observes it',
   no_heartbeat: 'it has sent no heartbeat yet',
   replaced: 'it was replaced',
+  revoked: 'its token was revoked, and an admin took it out of routing',
 } as const
 
 export type HealthReason = keyof typeof CAUSES
@@ -37,12 +38,15 @@ export interface Health {
   readonly cause?: string
 }
 
+/** `goodbye` is one that stated no reason. With `revoked`, an admin has taken it out of routing (P4d). */
+export const INACTIVE_REASONS = [...GOODBYE_REASONS, 'goodbye', 'silence', 'revoked'] as const
+
 /** What a node knows of an entity. Linked registries tell only the first three. */
 export interface Signs {
   readonly isActive: boolean
   readonly isSuspect: boolean
   /** Why it is inactive; undefined before its first beat. */
-  readonly inactiveReason: GoodbyeReason | 'goodbye' | 'silence' | undefined
+  readonly inactiveReason: (typeof INACTIVE_REASONS)[number] | undefined
   /** It is suspect only because its node is unreachable. */
   readonly isOrphan?: boolean
   /** Present if a watcher sends its beats. */
@@ -67,6 +71,7 @@ export const because = (is: InstanceState, reason: HealthReason, cause: string =
 
 export const healthOf = (signs: Signs): Health => {
   const { isActive, isSuspect, inactiveReason: end, watcher, verdict } = signs
+  if (end === 'revoked') return because('stopped', end)
   if (isActive && !isSuspect) return verdict?.state === 'not_checked' ? NOT_CHECKED : HEALTHY
   // The connection and the silence are those of the watcher, and say nothing about what it watches.
   if (watcher !== undefined && (isActive || end === 'silence')) return because('unknown', 'unobserved')

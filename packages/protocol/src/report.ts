@@ -9,7 +9,7 @@ import type { Result } from './result.ts'
 
 /**
  * What a node announces that it supports (V5). A node of 0.5.0 refuses a member that lacks a feature in use, so no name may go.
- * Every supported version has all of these, so nothing waits for them.
+ * Every supported version has all of these but `NEW_FEATURES`.
  */
 export const FEATURE_NAMES = [
   'unknown_fields',
@@ -23,8 +23,12 @@ export const FEATURE_NAMES = [
   'records',
   'policy',
   'keys',
+  'unrouting',
 ] as const
 export type Feature = (typeof FEATURE_NAMES)[number]
+
+/** The previous release lacks these, so their first use waits until all members have them. */
+export const NEW_FEATURES: readonly Feature[] = ['unrouting']
 
 export interface Report {
   /** Number of the process, as in its status. */

@@ -7,7 +7,6 @@ import { decodeWith, encode, type Reader } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
 import { envelopeCheck, type MemberSigner, openEnvelope, sealEnvelope } from './envelope.ts'
-import { tokenIdIn } from './grant.ts'
 import type { EntityId } from './ids.ts'
 import { fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
@@ -27,7 +26,7 @@ export const STRICTER = {
   approval: 'on',
   /** `values` are the approved fingerprints. */
   approved: 'off',
-  /** `item` is the subject of logins. Those that began up to `timeMs` are refused. With `token:ID`, it revokes that token. */
+  /** `item` is the subject of logins. Those that began up to `timeMs` are refused. revocation.ts has its other items. */
   logout: 'on',
   /** `item` is a hash of a service and a caller. `values` has the instance at which their credential counts, if any (R15a). */
   account: 'on',
@@ -156,7 +155,3 @@ export const logoutKeyOf = (subject: string): RuleKey => ({
   isOfAdmin: true,
   item: subject,
 })
-
-/** Returns the id of the token that a rule revokes (P4a). No later change of the rule brings the token back. */
-export const tokenRevokedBy = ({ kind, item }: RuleKey): string | undefined =>
-  kind === 'logout' ? tokenIdIn(item) : undefined

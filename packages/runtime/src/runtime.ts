@@ -245,15 +245,16 @@ class NodeRuntime implements Runtime {
       views,
     }
     this.#policy = new PolicyService({ ...service, hasAllDecisions: () => this.#cluster.hasAllDecisions() })
+    this.#rules = new RuleService({ ...service, sync: this.#peers.rules })
     this.#cluster = new ClusterService({
       ...service,
+      rules: this.#rules,
       policy: this.#policy,
       url: settings.url,
       peers: this.#peers,
       history,
       changes,
     })
-    this.#rules = new RuleService({ ...service, sync: this.#peers.rules })
     const entities = new EntityService(service)
     const services = new OwnedServices(service)
     this.#catalog = new ServiceCatalog({ ...service, services, uptime: this.#uptime })

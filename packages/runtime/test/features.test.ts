@@ -6,8 +6,11 @@ import {
   FEATURE_NAMES,
   formatPolicySettings,
   makeRecord,
+  NEW_FEATURES,
+  ok,
   parsePolicySettings,
   signDecision,
+  unroutingRule,
 } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
@@ -16,7 +19,30 @@ import { gossipOf, startAs } from './support/other-version.ts'
 
 const without = (feature) => (report) => ({ ...report, supported: report.supported.filter((one) => one !== feature) })
 
-for (const feature of FEATURE_NAMES)
+test('V5, P4d: no instance is taken out of routing while a member would go on routing to it, and afterwards such a member is refused', () =>
+  withCluster(
+    2,
+    async (cluster) => {
+      const [node, old] = [cluster.node(0), cluster.node(1)]
+      const plan = { drafts: [unroutingRule({ id: new Agent(0).id, writtenMs: 1 })], deeds: [] }
+      const unroute = () => cluster.until(node.registry.rules.change(() => ok(plan), { requestId: '', address: '' }))
+      const restart = async (change) => {
+        await old.stop()
+        await startAs(cluster, old, change)
+        await cluster.pass(5_000)
+      }
+      await restart(without('unrouting'))
+      assert.equal(node.cluster().healthy, true)
+      assert.match((await unroute()).message, /node-1 has not announced it/)
+      await restart((report) => report)
+      assert.equal((await unroute()).ok, true)
+      await restart(without('unrouting'))
+      assert.match(node.warned.join(), /node-1 is refused/)
+    },
+    FAST,
+  ))
+
+for (const feature of FEATURE_NAMES.filter((name) => !NEW_FEATURES.includes(name)))
   test(`V5, V6: a node without the feature ${feature} is refused until its upgrade`, () =>
     withCluster(
       2,

@@ -66,6 +66,7 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
   manage: ({ name }) => `created the team ${name}`,
   grant: (change) => `created ${token(change)}`,
   revoke: (change) => `revoked ${token(change)}`,
+  unroute: (change) => `took ${entry(change)} out of routing`,
   remove: (change) => `removed ${removed(change)}`,
   ban: (change) => `banned ${removed(change)}`,
   unban: (change) => `lifted the ban of ${removed(change)}`,

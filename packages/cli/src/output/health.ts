@@ -1,9 +1,9 @@
 /** Words for the health of entities and services. */
 import type { Service } from '@rollcall/client'
 import {
-  GOODBYE_REASONS,
   type Health,
   healthOf,
+  INACTIVE_REASONS,
   INSTANCE_STATES,
   type InstanceState,
   type JsonObject,
@@ -11,8 +11,6 @@ import {
   stateInWords,
 } from '@rollcall/protocol'
 import type { Style } from './style.ts'
-
-const INACTIVE_REASONS = [...GOODBYE_REASONS, 'goodbye', 'silence'] as const
 
 /** Returns what the node says. An entity of a linked registry has no state, so the same rule is applied to its status. */
 export const healthIn = ({

@@ -65,6 +65,12 @@ export class Failover {
     const endMs = clock.monotonicMs() + deadlineMs + waitMs
     const failures: RollcallError[] = []
     const inDoubt = (): boolean => failures.some(({ code }) => mayHaveRun(code))
+    const failed = (error: RollcallError): Outcome => {
+      const mayHaveWritten = request.method !== 'GET' && (failures.length > 0 ? failures : [error]).some(mayHaveArrived)
+      const marked =
+        mayHaveWritten && new RollcallError(error.code, error.message, { ...error, cause: error.cause, mayHaveWritten })
+      return { ok: false, error: marked || error, inDoubt: inDoubt() }
+    }
     for (const registry of inOrder(this.#roster)) {
       const leftMs = endMs - clock.monotonicMs()
       if (leftMs <= 0) break
@@ -79,14 +85,20 @@ export class Failover {
         if (!error.retryable) {
           // Only registries send a request id in the body. Another server must not receive the next request.
           if (error.requestId !== undefined) this.#roster.goTo(registry)
-          return { ok: false, error, inDoubt: inDoubt() }
+          return failed(error)
         }
         failures.push(error)
       }
     }
-    return { ok: false, error: summary(failures), inDoubt: inDoubt() }
+    return failed(summary(failures))
   }
 }
+
+const NEVER_CONNECTED = /\b(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN)\b/
+
+/** A node whose disk fails holds a revocation in memory, and says so with `may_apply`. */
+const mayHaveArrived = ({ code, message, details }: RollcallError): boolean =>
+  details?.may_apply === true || (mayHaveRun(code) && !NEVER_CONNECTED.test(message))
 
 const inOrder = (roster: Roster): readonly string[] => {
   const at = roster.urls.indexOf(roster.current)

@@ -2,8 +2,9 @@ import {
   type Failure,
   fail,
   type Grant,
-  type RuleKey,
+  type RuleDraft,
   type SignedDecision,
+  successorsSparedBy,
   tokenIdOf,
   tokenRevokedBy,
 } from '@rollcall/protocol'
@@ -31,6 +32,8 @@ export class ClusterTokens {
   readonly #granted = new Map<string, ClusterToken>()
   readonly #byId = new Map<string, ClusterToken>()
   readonly #revoked = new Set<string>()
+  /** For a revoked token whose other successors end with it: those that all of its revocations knew of (P4c). */
+  readonly #spared = new Map<string, ReadonlySet<string>>()
   /** By the id of the token that they replace. */
   readonly #successors = new Map<string, readonly ClusterToken[]>()
 
@@ -44,11 +47,37 @@ export class ClusterTokens {
     this.#successors.set(id, [...(this.#successors.get(id) ?? []), token].sort(byAge))
     const replaced = this.#byId.get(id)
     if (replaced !== undefined) this.#keep(replaced)
+    this.#endSuccessors(id)
   }
 
-  applyRule(rule: RuleKey): void {
+  applyRule(rule: RuleDraft): void {
     const id = tokenRevokedBy(rule)
-    if (id !== undefined) this.#revoked.add(id)
+    if (id === undefined) return
+    this.#revoked.add(id)
+    const spared = successorsSparedBy(rule)
+    if (spared === undefined) return
+    const known = new Set(spared)
+    this.#spared.set(id, this.#spared.get(id)?.intersection(known) ?? known)
+    this.#endSuccessors(id)
+  }
+
+  /** A successor that ends in this way spares none of its own. */
+  #endSuccessors(first: string): void {
+    const due = new Set([first])
+    for (const id of due) {
+      const spared = this.#spared.get(id)
+      if (spared === undefined) continue
+      for (const successor of this.successorsOf(id).filter((one) => !spared.has(one))) {
+        this.#revoked.add(successor)
+        this.#spared.set(successor, new Set())
+        due.add(successor)
+      }
+    }
+  }
+
+  /** Returns the ids of the tokens that replace this one directly, also those that have ended. */
+  successorsOf(id: string): readonly string[] {
+    return (this.#successors.get(id) ?? []).map((token) => token.id)
   }
 
   #keep(given: ClusterToken): void {

@@ -13,8 +13,15 @@ import type { EntityState, RegistryState } from '../state/state.ts'
 
 const START_DEFAULT_MS = 30_000
 
-export const inactiveReasonOf = (beat: Beat | undefined): Signs['inactiveReason'] =>
-  beat && (beat.status === 'active' ? 'silence' : (goodbyeReasonOf(beat) ?? 'goodbye'))
+/** @param beat a later one that a peer knows. */
+export const inactiveReasonOf = (
+  { unrouted }: RegistryState,
+  { entry, live }: EntityState,
+  beat: Beat | undefined = beatOfUse(live),
+): Signs['inactiveReason'] => {
+  if (unrouted.has(entry)) return 'revoked'
+  return beat && (beat.status === 'active' ? 'silence' : (goodbyeReasonOf(beat) ?? 'goodbye'))
+}
 
 /** Returns false also if this node lacks the entity of the watcher. */
 export const isWatcherGone = ({ entities }: RegistryState, watcher: EntityId | undefined): boolean => {
@@ -41,12 +48,12 @@ export const startEndMs = ({ settings, services }: RegistryState, { entry, live 
 export const entityHealth = (state: RegistryState, entity: EntityState, nowMs: number, beat?: Beat): Health => {
   const { entry, live } = entity
   const watch = state.services.watches.get(entry.id)
-  const isActive = live.active && beat?.status !== 'inactive'
+  const isActive = state.shownNow(entity) === 'active' && beat?.status !== 'inactive'
   const suspect = isSuspect(live)
   return healthOf({
     isActive,
     isSuspect: suspect,
-    inactiveReason: isActive ? undefined : inactiveReasonOf(beat ?? beatOfUse(live)),
+    inactiveReason: isActive ? undefined : inactiveReasonOf(state, entity, beat),
     isOrphan: suspect && live.suspicion?.isRefuted !== false,
     watcher: watch?.isObserved !== true ? undefined : isWatcherGone(state, watch.watcher) ? 'gone' : 'present',
     verdict: watch?.verdict,

@@ -48,6 +48,8 @@ const see = (state: RegistryState, id: EntityId, nowMs: number): Seen | undefine
 
 /** What a watcher that is there has seen comes before what nobody knows, and that before an entry without any verdict. */
 const rankOf = ({ is, reason }: Health, isCurrent: boolean): number => {
+  // The word of a revoked observer must not overrule that of another.
+  if (reason === 'revoked') return INSTANCE_STATES.length
   if (is === 'stopped' && isCurrent) return UNKNOWN_RANK - 0.5
   return reason === 'no_heartbeat' ? UNKNOWN_RANK + 0.5 : INSTANCE_STATES.indexOf(is)
 }

@@ -1,9 +1,20 @@
 /** Keeps nodes of different versions from disagreeing about data (V5, V6). */
-import { type Decision, FEATURE_NAMES, type Feature, type NodeId } from '@rollcall/protocol'
+import {
+  type Decision,
+  type Failure,
+  FEATURE_NAMES,
+  type Feature,
+  fail,
+  NEW_FEATURES,
+  type NodeId,
+  type RuleKey,
+  unroutingBy,
+} from '@rollcall/protocol'
 import type { Notice } from '../engine/effects.ts'
 import type { StoreOp } from '../ports/store.ts'
 import { putFeatures } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
+import { nodeName } from './members.ts'
 
 /** Records that data of the cluster depends on a feature. This is final. */
 export const useFeature = (
@@ -18,14 +29,34 @@ export const useFeature = (
 
 export const featuresOfDecision = ({ policy }: Decision): readonly Feature[] => (policy ? ['policy'] : [])
 
+/** Apart from `rules`, which every rule needs. */
+export const featuresOfRule = (rule: RuleKey): readonly Feature[] => (unroutingBy(rule) ? ['unrouting'] : [])
+
+/** Returns the failure of the first write that needs one of these features, while a member may lack it. */
+export const featureProblem = (
+  { members, usedFeatures }: RegistryState,
+  features: readonly Feature[],
+): Failure | undefined => {
+  const unused = [...new Set(features)].filter((feature) => !usedFeatures.has(feature))
+  if (unused.length === 0) return undefined
+  const lacking = [...members.all()].filter(({ supported = [] }) => !unused.every((one) => supported.includes(one)))
+  const names = [...lacking.map(({ id }) => id), ...members.unheardOf()].map((id) => nodeName(id, members.get(id)))
+  if (names.length === 0) return undefined
+  return fail(
+    'feature_unavailable',
+    `this needs the feature ${unused.join(' and ')} at all nodes, and ${names.join(', ')} has not announced it`,
+  )
+}
+
 /** Returns the features among `names` that this version knows. */
 export const knownFeatures = (names: readonly string[]): readonly Feature[] =>
   FEATURE_NAMES.filter((feature) => names.includes(feature))
 
-/** Returns true for a member that is known to lack a feature of this version. */
-export const isRefused = ({ members }: RegistryState, node: NodeId): boolean => {
+/** Returns true for a member that is known to lack a feature of this version. A new one counts only once it is in use. */
+export const isRefused = ({ members, usedFeatures }: RegistryState, node: NodeId): boolean => {
   const supported = members.get(node)?.supported
-  return supported !== undefined && !FEATURE_NAMES.every((feature) => supported.includes(feature))
+  const isNeeded = (feature: Feature): boolean => usedFeatures.has(feature) || !NEW_FEATURES.includes(feature)
+  return supported !== undefined && FEATURE_NAMES.some((feature) => isNeeded(feature) && !supported.includes(feature))
 }
 
 /** Returns the features that this version lacks although most other members use them. One member cannot claim this alone. */

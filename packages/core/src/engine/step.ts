@@ -6,7 +6,7 @@
  * Signatures are verified before; the step checks permissions and order.
  *
  * Invariants:
- * 1. Only functions in `liveness` make an entity active or inactive (L1).
+ * 1. Only functions in `liveness` make an entity active or inactive (L1), unless an admin takes it out of routing (P4d).
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
@@ -14,7 +14,7 @@ import type { Delta, EntryDelta, NodeId, Status } from '@rollcall/protocol'
 import { rejectionOf } from '../admission/rejection.ts'
 import { forgetNode, queueRemovals } from '../admission/removal.ts'
 import { keepUntil, noteUse } from '../admission/unused.ts'
-import { featuresOfDecision, knownFeatures, useFeature } from '../cluster/features.ts'
+import { featuresOfDecision, featuresOfRule, knownFeatures, useFeature } from '../cluster/features.ts'
 import { dormantEnd, dropDormant, takeDormant } from '../dormant/purge.ts'
 import { processBeat, receiveBeat, receiveSilence } from '../liveness/beats.ts'
 import { changeConnections, receiveSuspicion } from '../liveness/suspicion.ts'
@@ -158,7 +158,9 @@ const addRules = (context: StepContext, { rules, changes }: Input<'rules'>): voi
     if (replaced === undefined) continue
     context.store.push(putRule(rule), ...replaced.map(delRule))
     context.state.decisions.tokens.applyRule(rule)
-    useFeature(context, 'rules')
+    const unrouted = context.state.unrouted.applyRule(rule)
+    if (unrouted !== undefined && context.state.entities.has(unrouted)) context.touch(unrouted, 'revoked')
+    for (const feature of ['rules', ...featuresOfRule(rule)] as const) useFeature(context, feature)
     if (changes === undefined) context.copy(changeIn(rule), rule.timeMs)
     context.durable = true
   }

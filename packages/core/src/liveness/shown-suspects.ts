@@ -16,7 +16,7 @@ export const showSuspects = (
     if (isNow) state.suspects.add(id)
     else state.suspects.delete(id)
     const record = recordIn(entity?.entry)
-    if (record === undefined || entity?.live.active !== true) continue
+    if (record === undefined || entity?.shown !== 'active') continue
     const cause = entity.live.suspicion?.isRefuted === false ? 'connection_lost' : 'node_unreachable'
     notes.push({
       id,

@@ -17,6 +17,7 @@ import {
 import { WideMap } from '@rollcall/utils'
 import { Decisions } from '../admission/decisions.ts'
 import { type EffectivePolicy, effectivePolicy } from '../admission/policies.ts'
+import { Unrouted } from '../catalog/unrouted.ts'
 import { Members } from '../cluster/members.ts'
 import { ContentIndex } from '../contents/content-index.ts'
 import { type DormantState, NO_DORMANT } from '../dormant/dormant.ts'
@@ -107,6 +108,7 @@ export class RegistryState {
   readonly contents: ContentIndex = new ContentIndex()
   readonly decisions: Decisions = new Decisions()
   readonly rules: Rules = new Rules()
+  readonly unrouted: Unrouted = new Unrouted(this.decisions.teams)
   readonly inherited: Inherited = new Inherited()
   /** Entries that may be invalid because of a decision. They are removed in batches (C3). */
   readonly removals: EntityId[] = []
@@ -272,7 +274,7 @@ export class RegistryState {
 
   /** Returns the current status of an entity on this node (L1). */
   shownNow({ entry, live }: EntityState): Shown {
-    return rulesOf(entry).shown(live.active)
+    return rulesOf(entry).shown(live.active && !this.unrouted.has(entry))
   }
 
   /** Updates the displayed status and the counts. Returns the previous status. */

@@ -1,7 +1,7 @@
 /** Explains why an agent is not alive, as far as this node can tell. `rollcall doctor` asks all nodes and tries more. */
 import type { Cluster, Entity, Transition } from './api.ts'
 import type { CardStatus } from './card.ts'
-import { ago, clockOffset, clockTime, isUnresponsive, nodeName, nodeOf } from './words.ts'
+import { ago, clockOffset, clockTime, isUnresponsive, nodeName, nodeOf, UNROUTED } from './words.ts'
 
 export interface Check {
   readonly name: string
@@ -36,6 +36,8 @@ const heartbeats = ({ entity, latest, cluster, nowMs }: DiagnosisInput): Check =
   const { last_heartbeat: last, last_rejection: rejected, home_node: home } = entity
   // A signed heartbeat proves that the agent runs. The next check then has the advice.
   const advice = rejected?.signed === true ? {} : { remedy: START }
+  if (entity.inactive_reason === 'revoked')
+    return { name: 'Heartbeats', result: 'failed', text: UNROUTED, remedy: 'Register it anew, with a valid token.' }
   if (last === null) return { name: 'Heartbeats', result: 'failed', text: 'None was accepted yet.', ...advice }
   if (latest?.reason === 'goodbye') {
     const text = `${entity.inactive_reason === 'exited' ? 'Its program exited' : 'The agent signed off'} at ${clockTime(latest.at, nowMs)}`

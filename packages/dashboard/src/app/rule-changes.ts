@@ -21,10 +21,17 @@ export const send = <T = unknown>(method: 'POST' | 'PUT', path: string, body: ob
 /** Adds the reservations of the node to the sentence `done`. */
 export const outcomeText = (
   done: string,
-  { unconfirmed, stored, full_nodes: all = 1, warnings = [] }: Outcome,
+  { unconfirmed, stored = 1, full_nodes: all = 1, warnings = [] }: Outcome,
 ): string => {
   const late = `${unconfirmed.join(', ')} did not confirm the change, and may go by the earlier rules until reconnected.`
-  const risk = stored === 1 && all > 1 ? ['Only one node has this change, so it can be lost with that node.'] : []
+  const risk =
+    2 * stored > all
+      ? []
+      : [
+          stored === 1
+            ? 'Only one node has this change, so it can be lost with that node.'
+            : `Only ${stored} of ${all} full nodes have this change.`,
+        ]
   return [
     ...risk,
     done,

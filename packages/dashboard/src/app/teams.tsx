@@ -1,16 +1,16 @@
 /** The managed teams and the tokens of the cluster. An admin can revoke a token, and all else needs the cluster key. */
 import type { JSX } from 'preact'
-import { useAction } from './action.tsx'
 import { type Teams, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { tokenCommands } from './commands.ts'
-import { reload, useLive } from './live.ts'
+import { useLive } from './live.ts'
 import { isAdmin } from './login.tsx'
 import { Problem, Section, Snippets } from './parts.tsx'
 import { useQuestion } from './question.tsx'
 import { Revealed } from './revealed.tsx'
+import { useRevocation } from './revocation.tsx'
 import { Link } from './router.tsx'
-import { outcomeText, send, useMayChange } from './rule-changes.ts'
+import { useMayChange } from './rule-changes.ts'
 import { ownerName } from './service-words.ts'
 import { useFirst } from './some.tsx'
 import { plural } from './words.ts'
@@ -114,22 +114,17 @@ const TeamTable = ({ teams }: Teams): JSX.Element => (
 )
 
 const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
-  const [mayRevoke, { ask, dialog }, { isRunning, run, result }] = [useMayChange(), useQuestion(), useAction()]
-  const revoke = (id: string, note: string): void =>
+  const [mayRevoke, { ask, dialog }, { isRunning, revoke, result }] = [useMayChange(), useQuestion(), useRevocation()]
+  const askToRevoke = (id: string, note: string): void =>
     ask({
       title: (
         <>
           Revoke the token <Revealed text={note} /> ({id})?
         </>
       ),
-      text: 'All nodes refuse it from now on, and its connected accounts are deleted. This cannot be undone.',
+      text: 'Nodes refuse it as soon as they learn of it, and its connected accounts are deleted. This cannot be undone.',
       yes: 'Revoke it',
-      onYes: () =>
-        run(async () => {
-          const outcome = await send('POST', '/v1/cluster/revocations', { id })
-          reload()
-          return outcomeText(`Revoked ${id}. Instances that it has registered stay.`, outcome)
-        }),
+      onYes: () => revoke(id),
     })
   const rows = tokens
     .toReversed()
@@ -156,7 +151,12 @@ const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
         </td>
         {mayRevoke ? (
           <td>
-            <button type="button" aria-label={`Revoke ${id}`} disabled={isRunning} onClick={() => revoke(id, note)}>
+            <button
+              type="button"
+              aria-label={`Revoke ${id}`}
+              disabled={isRunning}
+              onClick={() => askToRevoke(id, note)}
+            >
               Revoke
             </button>
           </td>

@@ -173,6 +173,7 @@ export const explain = (transition: Transition, cluster: Cluster | undefined, no
     case 'inactive':
       if (transition.reason === 'goodbye')
         return `${GOODBYES[transition.goodbye_reason ?? ''] ?? 'Signed off'} at ${clockTime(transition.at, nowMs)}.`
+      if (transition.reason === 'revoked') return UNROUTED
       if (transition.reason === 'lease_ended')
         return `No heartbeat since ${since}. It was connected to ${nodeOf(transition.home_node, cluster)}, which did not report.`
       return `No heartbeat since ${since}.`
@@ -186,6 +187,8 @@ export const explain = (transition: Transition, cluster: Cluster | undefined, no
       return REMOVALS[transition.reason] ?? 'Deregistered by its owner.'
   }
 }
+
+export const UNROUTED = 'Its token was revoked, and an admin took it out of routing.'
 
 const GOODBYES: Readonly<Record<string, string>> = { check_failed: 'Its check failed', exited: 'Its program exited' }
 
@@ -244,6 +247,7 @@ export const eventText = ({
   if (goodbye === 'exited') return goodbye
   if (reason === 'expired') return reason
   if (reason === 'goodbye') return 'signed off'
+  if (type === 'inactive' && reason === 'revoked') return 'was taken out of routing'
   if (type === 'deregistered' && reason !== 'owner') return 'was removed'
   return EVENT_WORDS[type] ?? type
 }

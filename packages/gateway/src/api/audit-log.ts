@@ -4,9 +4,10 @@ import { AuditGapsSchema } from '@rollcall/answers'
 import { isOperator, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
 import { FILTER_CHARS_MAX, field, inQuery, isoTime, pageLimit, scopeDenial, serviceFilter } from '@rollcall/http'
 import type { CallsPort } from '@rollcall/module'
-import { base16, ok } from '@rollcall/protocol'
+import { base16, ok, tokenIdIn } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { type Route, route } from '../route.ts'
+import { instancesOfToken, type TokenInstances } from './token-instances.ts'
 
 const NodeSchema = Type.Object({ node_id: Type.String(), name: Type.String() })
 
@@ -48,7 +49,7 @@ export const auditLogRoute: Route = route({
     since_seconds: field.count({ description: 'Only changes of this many past seconds. Default: all.' }),
     registered_by: field.text(FILTER_CHARS_MAX, {
       description:
-        'For admins: only the registrations by this actor, such as token:ID, that are still in effect. The update with which a watcher changes its token counts as one.',
+        'For admins: only the registrations by this actor, such as token:ID, that are still in effect and were not taken out of routing. The update with which a watcher changes its token counts as one.',
     }),
     limit: pageLimit(100, 1_000),
   }),
@@ -60,20 +61,27 @@ export const auditLogRoute: Route = route({
     const service = query.service === '' ? ok({}) : serviceFilter(registry, query.service)
     if (!service.ok) return service
     const sinceMs = query.since_seconds === 0 ? 0 : Math.max(0, clock.wallMs() - 1_000 * query.since_seconds)
-    const found = await registry.audit.changes({ ...service.value, sinceMs, registeredBy, limit: query.limit })
+    const filter = { ...service.value, sinceMs, registeredBy, limit: query.limit }
+    const tokenId = tokenIdIn(registeredBy ?? '')
+    const ofToken = tokenId === undefined ? undefined : await instancesOfToken({ registry, calls }, tokenId, filter)
+    const found = ofToken ?? (await registry.audit.changes(filter))
     return ok({
       changes: found.changes.map((change) => changeJson(registry, change, principal)),
       has_more: found.hasMore,
       unanswered: found.unanswered.map(nodeJson),
-      gaps: gapsJson(calls, sinceMs),
+      gaps: ofToken?.gone.map(gapJson) ?? gapsJson(calls, sinceMs),
     })
   },
 })
 
 export const gapsJson = (calls: CallsPort | undefined, sinceMs = 0): Static<typeof AuditGapsSchema> =>
-  (calls?.goneNodes() ?? [])
-    .filter(({ goneMs }) => goneMs >= sinceMs)
-    .map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) }))
+  (calls?.goneNodes() ?? []).filter(({ goneMs }) => goneMs >= sinceMs).map(gapJson)
+
+const gapJson = ({ nodeId, name, goneMs }: TokenInstances['gone'][number]): Static<typeof AuditGapsSchema>[number] => ({
+  node_id: nodeId,
+  name,
+  gone_at: isoTime(goneMs),
+})
 
 const nodeJson = ({ id, name }: LoggedChange['node']): Static<typeof NodeSchema> => ({ node_id: id, name })
 

@@ -1,6 +1,12 @@
 /** `/v1/services`: declared and implied services, and their instances (O1, H1). */
 
-import { ServiceDetailSchema, type ServiceJson, ServiceListSchema, ServiceSchema } from '@rollcall/answers'
+import {
+  ConfirmationSchema,
+  ServiceDetailSchema,
+  type ServiceJson,
+  ServiceListSchema,
+  ServiceSchema,
+} from '@rollcall/answers'
 import type { CatalogService, ServiceView } from '@rollcall/core'
 import {
   bodyText,
@@ -14,7 +20,7 @@ import {
   type Values,
   warn,
 } from '@rollcall/http'
-import { namesakeWarning } from '@rollcall/module'
+import { confirmationJson, namesakeWarning } from '@rollcall/module'
 import {
   developerIdOf,
   fail,
@@ -38,6 +44,7 @@ import { LIST_FIELDS, listServices } from './service-list.ts'
 import { signedInput } from './signed-input.ts'
 import { withKeyLimit, withRegistrationLimits } from './write-limits.ts'
 
+const WAITS = 'The answer waits up to 2 s for the other full nodes.'
 const tag = 'entities'
 
 interface SignedByOwner {
@@ -130,11 +137,16 @@ export const serviceRoutes: readonly Route[] = [
     served: 'forwarded',
     params: idInPath,
     body: signedByOwner('update_service'),
-    docs: { summary: 'Replace the keys of a service, or the time of expiry', tag, responses: { 200: ServiceSchema } },
+    docs: {
+      summary: 'Replace the keys of a service, or the time of expiry',
+      description: WAITS,
+      tag,
+      responses: { 200: Type.Object({ ...ServiceSchema.properties, ...ConfirmationSchema.properties }) },
+    },
     handler: async (call) => {
       const { context, request, body } = call
       const write = () => context.registry.services.apply(body.operation, requestContext(request))
-      return written(context, await change(call, write))
+      return confirmed(call, await written(context, await change(call, write)))
     },
   }),
   route({
@@ -147,15 +159,23 @@ export const serviceRoutes: readonly Route[] = [
     body: signedByOwner('remove_service'),
     docs: {
       summary: 'Remove a service and its instances',
+      description: WAITS,
       tag,
-      responses: { 200: Type.Object({ service_id: Type.String(), removed_at: Type.String({ format: 'date-time' }) }) },
+      responses: {
+        200: Type.Object({
+          service_id: Type.String(),
+          removed_at: Type.String({ format: 'date-time' }),
+          ...ConfirmationSchema.properties,
+        }),
+      },
     },
     handler: async (call) => {
       const write = () => call.context.registry.services.remove(call.body.operation, requestContext(call.request))
-      return mapResult(await change(call, write), ({ id, deregisteredAtMs }) => ({
+      const removed = mapResult(await change(call, write), ({ id, deregisteredAtMs }) => ({
         service_id: id,
         removed_at: isoTime(deregisteredAtMs),
       }))
+      return confirmed(call, removed)
     },
   }),
 ]
@@ -167,6 +187,15 @@ const change = async <T>(
   params.id === service.id
     ? withKeyLimit(context, service.id, write)
     : fail('forbidden', `only its owner can change this service; the request is signed for ${service.id}`)
+
+/** A rotation or a removal takes access away, so its sender must learn how far it has spread. */
+const confirmed = async <T extends object>(
+  { context, body }: Call<{ readonly id: string }, undefined, SignedByOwner>,
+  answer: Result<T>,
+): Promise<Result<T>> =>
+  answer.ok
+    ? ok({ ...answer.value, ...confirmationJson(await context.registry.services.confirmation(body.service.id)) })
+    : answer
 
 const written = async (context: GatewayContext, view: Result<ServiceView>): Promise<Result<ServiceJson>> => {
   if (!view.ok) return view

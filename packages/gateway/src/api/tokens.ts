@@ -1,5 +1,5 @@
 /** Lists the tokens of the cluster, and revokes them without the cluster key. Only a decision creates one. */
-import { RuleOutcomeSchema } from '@rollcall/answers'
+import { RevokedSchema } from '@rollcall/answers'
 import {
   aboutToken,
   type ClusterToken,
@@ -11,10 +11,11 @@ import {
 } from '@rollcall/core'
 import { field, inBody, isoTime } from '@rollcall/http'
 import { changeRules, changerDenial } from '@rollcall/module'
-import { logoutKeyOf, ok, type Result, SCOPES, TOKEN_ID_CHARS, TOKEN_SUBJECT } from '@rollcall/protocol'
+import { ok, type Result, revocationRule, SCOPES, TOKEN_ID_CHARS, TOKEN_SUBJECT } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
+import { instancesOfToken, unroutingRoute } from './token-instances.ts'
 
 const TokenSchema = Type.Object({
   id: Type.String(),
@@ -57,24 +58,33 @@ export const tokenRoutes: readonly Route[] = [
     body: inBody({ id: field.text(TOKEN_ID_CHARS, { description: 'Id of a token of the cluster.' }) }),
     docs: {
       summary: 'Revoke a token of the cluster, at all nodes',
-      description: 'Requires that token itself, or the token or login of an admin of the cluster.',
+      description:
+        'Requires that token itself, or the token or login of an admin of the cluster. Its instances stay routed.',
       tag: 'node',
-      responses: { 200: RuleOutcomeSchema },
+      responses: { 200: RevokedSchema },
     },
-    handler: (call) =>
-      changeRules(call, () => revocationOf(call.context.registry, call.request.principal, call.body.id)),
+    handler: async (call) => {
+      const { context, request, body } = call
+      const outcome = await changeRules(call, () => revocationOf(context.registry, request.principal, body.id))
+      if (!outcome.ok || !isOwn(request.principal, body.id)) return outcome
+      const { changes, hasMore, unanswered, gone } = await instancesOfToken(context, body.id, { sinceMs: 0, limit: 1 })
+      const isKnown = changes.length > 0 || (!hasMore && unanswered.length + gone.length === 0)
+      return ok({ ...outcome.value, ...(isKnown && { has_instances: changes.length > 0 }) })
+    },
   }),
+  unroutingRoute,
 ]
+
+const isOwn = ({ subject, isLocal }: Principal, id: string): boolean => subject === TOKEN_SUBJECT + id && !isLocal
 
 const revocationOf = (registry: Registry, caller: Principal, id: string): Result<RulePlan> => {
   const [{ tokens }, subject] = [registry.cluster, TOKEN_SUBJECT + id]
-  const isOwn = caller.subject === subject && !caller.isLocal
-  const denial = isOwn ? undefined : changerDenial(registry, caller)
+  const denial = isOwn(caller, id) ? undefined : changerDenial(registry, caller)
   if (denial !== undefined) return denial
   // The caller may be repeating a revocation that had not spread.
   if (tokens.isRevoked(id)) return ok({ drafts: [], deeds: [] })
   const deed = { action: 'revoke', subject, ...aboutToken(id, tokens.get(id)) }
-  return revocationProblem(tokens, id) ?? ok({ drafts: [{ ...logoutKeyOf(subject), isOn: true }], deeds: [deed] })
+  return revocationProblem(tokens, id) ?? ok({ drafts: [revocationRule(id, tokens.successorsOf(id))], deeds: [deed] })
 }
 
 const tokenJson = async (

@@ -156,6 +156,7 @@ export class ScriptedRegistry implements Registry {
     apply: async () => fail('service_not_found', 'no such service'),
     remove: async () => fail('service_not_found', 'no such service'),
     locate: async () => fail('service_not_found', 'no such service'),
+    confirmation: async () => ({ unconfirmed: [], stored: 1, fullNodes: 1 }),
   }
 
   readonly catalog: Registry['catalog'] = scriptedCatalog(this.known, this.knownNames)

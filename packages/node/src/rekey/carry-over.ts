@@ -1,22 +1,23 @@
 /** Decides what becomes of the changes that a node holds and that the review never saw (C10c). */
-import { Rules } from '@rollcall/core'
+import { ClusterTokens, Rules } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import {
   decisionCheck,
   decodeRule,
   type Grant,
   isBookkeeping,
-  logoutKeyOf,
   type MemberSigner,
   mayCarryOver,
   type Rekey,
   type Rule,
+  revocationRule,
   type SignedDecision,
   type SignedRule,
   STRICTER,
   signRule,
-  TOKEN_SUBJECT,
+  successorsSparedBy,
   tokenIdOf,
+  tokenRevokedBy,
 } from '@rollcall/protocol'
 import { digitsOf, type Handover } from './handover-file.ts'
 import { decisionInWords, ruleInWords } from './words.ts'
@@ -61,12 +62,13 @@ export const carryOver = async ({ handover, old, handed, signer, nowMs }: CarryI
     if (isCarried) carried.push(ruleInWords(change))
     if (effectOf(rules.get(change)) !== effectOf(change)) dropped.push(ruleInWords(change))
   }
-  for (const id of unseen.flatMap(({ grant }) => (grant ? tokensEndedBy(grant, rekey, nowMs) : []))) {
-    const rule = { ...logoutKeyOf(TOKEN_SUBJECT + id), isOn: true, values: [], note: '', timeMs: nowMs }
-    const isNew = signer !== undefined && restrict(rules, rule, signer)
-    if (isNew && unseen.some(({ grant }) => grant?.replaces?.id === id))
+  const revoke = (id: string): boolean =>
+    signer !== undefined && restrict(rules, { ...revocationRule(id, undefined), timeMs: nowMs }, signer)
+  for (const id of unseen.flatMap(({ grant }) => (grant ? tokensEndedBy(grant, rekey, nowMs) : [])))
+    if (revoke(id) && unseen.some(({ grant }) => grant?.replaces?.id === id))
       carried.push(`the end of the replaced token ${id}`)
-  }
+  for (const id of rekey.carriesOver ? endedSuccessors(old, handed, old.rules.filter(isUnseen)) : [])
+    if (revoke(id)) carried.push(`the end of the token ${id}, whose predecessor was revoked`)
   return { decisions, rules: rules.changes(), carried, dropped }
 }
 
@@ -75,6 +77,30 @@ const tokensEndedBy = ({ sha256, replaces }: Grant, { carriesOver }: Rekey, nowM
   tokenIdOf(sha256),
   ...(carriesOver && replaces !== undefined && replaces.endsAtMs <= nowMs ? [replaces.id] : []),
 ]
+
+/**
+ * Returns the tokens of the handover that end by revocations which its review has not seen (P4c). A handover has no token that has
+ * ended, so the chain from a revoked token to its living successor can have a gap, which no node could bridge later.
+ */
+const endedSuccessors = (old: Holdings, handed: Holdings, unseen: readonly SignedRule[]): readonly string[] => {
+  const tokens = new ClusterTokens()
+  for (const decision of old.decisions) if (decision.grant !== undefined) tokens.apply(decision)
+  const kept = handed.decisions.flatMap(({ grant }) =>
+    grant?.replaces ? { id: tokenIdOf(grant.sha256), firstId: grant.replaces.firstId } : [],
+  )
+  const strangers = kept.filter(({ id }) => tokens.get(id) === undefined)
+  // A token without a successor was the last of its line here, so whatever this node does not know of that line came after it.
+  const endedLines = unseen.flatMap((rule) => {
+    const id = successorsSparedBy(rule)?.length === 0 ? tokenRevokedBy(rule) : undefined
+    return id === undefined ? [] : (tokens.get(id)?.replaces?.firstId ?? id)
+  })
+  for (const decision of handed.decisions) if (decision.grant !== undefined) tokens.apply(decision)
+  for (const rule of unseen) tokens.applyRule(rule)
+  for (const { id, firstId } of strangers)
+    if (endedLines.includes(firstId)) tokens.applyRule(revocationRule(id, undefined))
+  const named = new Set(unseen.map(tokenRevokedBy))
+  return kept.flatMap(({ id }) => (tokens.isRevoked(id) && !named.has(id) ? id : []))
+}
 
 const isSignedBy = async (key: Uint8Array | undefined, decision: SignedDecision): Promise<boolean> => {
   const [message] = key === undefined ? [] : decisionCheck(key, decision).messages

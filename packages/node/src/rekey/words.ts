@@ -1,5 +1,5 @@
 /** Says in a few words what a decision or a rule does, for the review and for the log of a node. */
-import { type Decision, type Rule, tokenIdOf, tokenRevokedBy } from '@rollcall/protocol'
+import { type Decision, type Rule, tokenIdOf, tokenRevokedBy, unroutingBy } from '@rollcall/protocol'
 
 const SUBJECTS_SHOWN = 3
 const NOUNS: Readonly<Record<string, string>> = { remove: 'removal', ban: 'ban', unban: 'end of the ban' }
@@ -18,6 +18,8 @@ export const ruleInWords = (rule: Rule): string => {
   const { kind, team, service, item, isOn, values } = rule
   const tokenId = tokenRevokedBy(rule)
   if (tokenId !== undefined) return `the revocation of the token ${tokenId}`
+  const unrouted = unroutingBy(rule)
+  if (unrouted !== undefined) return `the end of routing to the instance ${unrouted.id}`
   const scope = team === '' ? '' : `${team}/${service || '*'}`
   const count = kind === 'approved' ? `(${values.length} definitions)` : ''
   return [isOn ? 'the rule' : 'the end of the rule', kind, scope, item, count].filter(Boolean).join(' ')

@@ -43,6 +43,7 @@ import { problemOfDecision } from './decision-problem.ts'
 import { asDecider, changeOf } from './deeds.ts'
 import { HomeCounts } from './home-counts.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
+import type { RuleService } from './rules.ts'
 import type { Views } from './views.ts'
 
 export interface ClusterServiceInit {
@@ -55,6 +56,7 @@ export interface ClusterServiceInit {
   readonly clusterKey: Uint8Array
   readonly peers: Pick<Peers, 'decisions' | 'confirmations' | 'comparer' | 'roundTrips'>
   readonly policy: Cluster['policy']
+  readonly rules: Pick<RuleService, 'endUnknownSuccessors'>
   readonly health: ClusterHealth
   readonly history: History
   readonly changes: Pick<ChangeLog, 'arrivalsMs'>
@@ -67,6 +69,7 @@ export interface ClusterServiceInit {
 const REVOCATION_NOT_STORED = fail(
   'storage_unavailable',
   'the disk of this node is full or faulty. The node refuses the token already, and the revocation may still be applied when the disk works again. Until then the others do not learn of it, and a restart loses it; send it to another node',
+  { may_apply: true },
 )
 
 const AT_EDGE = fail('forbidden', 'an edge node logs no decisions; send this request to a full node', { mode: 'edge' })
@@ -93,6 +96,8 @@ export class ClusterService implements Cluster {
       get: (id) => tokens.get(id),
       isRevoked: (id) => init.peers.decisions.isRevoked(id),
       list: () => tokens.list(),
+      successorsOf: (id) => tokens.successorsOf(id),
+      withPredecessors: (id) => tokens.withPredecessors(id),
       noteUse: (token) => init.health.tokenUse.note(token),
       expiring: () => init.health.tokenUse.expiring(),
     }
@@ -154,19 +159,22 @@ export class ClusterService implements Cluster {
   }
 
   async decide(bytes: Uint8Array, context?: RequestContext): Promise<Result<SignedDecision>> {
-    const { peers, clock, state, random, readiness } = this.#init
+    const { peers, clock, state, random, readiness, rules } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
     const changes = (): readonly Change[] =>
       deedsOfDecision(state, decision.value).flatMap(
         (deed) => (context && changeOf(deed, asDecider(context), random)) ?? [],
       )
-    const isRevocation = decision.value.tokenId !== undefined
+    const { tokenId } = decision.value
+    const isRevocation = tokenId !== undefined
+    const wasRevoked = isRevocation && state.decisions.tokens.isRevoked(tokenId)
     const storeFailure = readiness.rejectsForStore()
     // A revocation counts even if it cannot be stored (P4).
     const problem =
       problemOfDecision(state, decision.value, clock.wallMs()) ?? (isRevocation ? undefined : storeFailure)
     const taken = await peers.decisions.submit(bytes, problem, changes)
+    if (taken.ok && isRevocation && !wasRevoked) rules.endUnknownSuccessors(tokenId)
     const isRepeated = !taken.ok && taken.details?.revoked === true
     if ((!taken.ok && !isRepeated) || (await this.#isStored('both'))) return taken
     return isRevocation ? REVOCATION_NOT_STORED : readiness.unfinishedWrite()

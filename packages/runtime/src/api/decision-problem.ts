@@ -31,6 +31,9 @@ export const problemOfDecision = (
     return decisions.aboutSubjects < LIMITS.decisionsMax
       ? decision.policy && policyProblem(state, decision.policy)
       : fail('rate_limited', `this cluster has ${LIMITS.decisionsMax} decisions, the maximum`)
+  const replaced = decision.grant.replaces?.id
+  if (replaced !== undefined && tokens.isRevoked(replaced))
+    return fail('not_found', `the token ${replaced} was revoked, so it cannot be replaced`)
   return tokens.size < LIMITS.tokensMax
     ? undefined
     : fail(

@@ -1,6 +1,8 @@
 /** Signs and stores the changes of rules that this node accepts. */
 import {
   type Clock,
+  featureProblem,
+  featuresOfRule,
   type Random,
   type RegistryState,
   type RequestContext,
@@ -17,6 +19,7 @@ import {
   ok,
   type Result,
   type RuleDraft,
+  revocationRule,
   type SignedRule,
   signRule,
 } from '@rollcall/protocol'
@@ -97,6 +100,17 @@ export class RuleService implements RuleBook {
     return ok({ deeds: stored.value?.deeds ?? [], ...confirmationOf(state, await sync.spread()) })
   }
 
+  /**
+   * Accompanies a `revoke` decision, which has no room for the successors that it knew of (P4c). Like that decision, it is taken
+   * whatever the state of this node is, and waits for a disk that fails.
+   */
+  endUnknownSuccessors(tokenId: string): void {
+    const { state, loop, sync } = this.#init
+    const rule = this.#sign(revocationRule(tokenId, state.decisions.tokens.successorsOf(tokenId)), 0)
+    if (rule.ok && !state.isEdge() && loop.submit({ type: 'rules', rules: [rule.value], changes: [] }))
+      void loop.settled('clients').then(() => sync.spread())
+  }
+
   /** Resolves with undefined if there was nothing to change. */
   async #store(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RulePlan | undefined>> {
     const { state, loop, readiness, random } = this.#init
@@ -104,7 +118,7 @@ export class RuleService implements RuleBook {
     if (!planned.ok) return planned
     const { drafts, deeds } = planned.value
     if (drafts.length === 0) return ok(undefined)
-    const problem = this.excessOf(drafts)
+    const problem = featureProblem(state, drafts.flatMap(featuresOfRule)) ?? this.excessOf(drafts)
     if (problem !== undefined) return problem
     const rules: SignedRule[] = []
     const changes = deeds.flatMap((deed) => changeOf(deed, context, random) ?? [])

@@ -1,10 +1,10 @@
 /** Applies operations on services, and describes them to the catalog (O1, O5, O6). */
 import {
   type Claimant,
+  type Confirmation,
   type Deregistered,
   expireMsOf,
   type NameClaim,
-  type RegistryState,
   type RequestContext,
   type Services,
   type ServiceView,
@@ -22,14 +22,14 @@ import {
   serviceIn,
   serviceOf,
 } from '@rollcall/protocol'
+import { confirmationOfEntry, type EntryConfirmationInit } from '../replication/entry-confirmation.ts'
 import type { Fetcher } from '../replication/fetcher.ts'
 import type { SignatureVerifier } from '../replication/signature-verifier.ts'
 import type { Directory } from './directory.ts'
 import type { EngineClient, Written } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 
-export interface OwnedServicesInit {
-  readonly state: RegistryState
+export interface OwnedServicesInit extends EntryConfirmationInit {
   readonly engine: EngineClient
   readonly readiness: Readiness
   readonly signatures: SignatureVerifier
@@ -54,6 +54,10 @@ export class OwnedServices implements Services {
   async remove(operation: Operation, context: RequestContext): Promise<Result<Deregistered<ServiceId>>> {
     const written = await this.#write(operation, context)
     return written.ok ? ok({ id: written.value.id as ServiceId, deregisteredAtMs: written.value.timeMs }) : written
+  }
+
+  confirmation(id: ServiceId): Promise<Confirmation> {
+    return confirmationOfEntry(this.#init, id)
   }
 
   async locate(id: ServiceId): Promise<Result<ServiceView>> {

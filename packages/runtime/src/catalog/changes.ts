@@ -1,5 +1,5 @@
 /**
- * Finds the entities whose health or routing changes without a transition: by a goodbye of an inactive one, a verdict, the end of
+ * Finds the entities whose health or routing changes without a transition: by a goodbye or a revocation of an inactive one, a verdict, the end of
  * the time to start, the fate of a watcher, or what another observer sees.
  */
 import { beatOfUse, type Clock, type Effects, instanceKeyOf, type RegistryState, startEndMs } from '@rollcall/core'
@@ -17,17 +17,18 @@ export class QuietChanges {
   }
 
   after({ reindex, replaced, transitions, suspicions }: Effects): ReadonlySet<EntityId> {
-    const { entities, services } = this.#state
+    const { entities, services, unrouted } = this.#state
     const { watches } = services
     const changed = new Set<EntityId>()
     if (reindex.length === 0) return changed
     const announced = new Set([...transitions, ...suspicions].map(({ id }) => id))
     for (const id of reindex) {
-      const live = entities.get(id)?.live
+      const { entry, live } = entities.get(id) ?? {}
       const isGoodbye = live?.active === false && beatOfUse(live)?.status === 'inactive'
-      if (isGoodbye && !announced.has(id)) changed.add(id)
-      if (!isGoodbye && !announced.has(id)) continue
-      for (const entry of watches.entriesOf(id)) this.#addObservers(changed, entry)
+      const isEnded = isGoodbye || (entry !== undefined && unrouted.has(entry))
+      if (isEnded && !announced.has(id)) changed.add(id)
+      if (!isEnded && !announced.has(id)) continue
+      for (const watched of watches.entriesOf(id)) this.#addObservers(changed, watched)
       this.#addObservers(changed, id)
       this.#awaitStart(id)
     }

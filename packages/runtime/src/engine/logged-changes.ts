@@ -21,7 +21,7 @@ export const loggedIn = (row: Uint8Array, node: LoggedChange['node']): Logged | 
   // The subject of a decision is its id, which changes when a new cluster key signs it again.
   const subject = DECISION_KINDS.some((kind) => kind === fact.to) ? '' : fact.subject
   return {
-    change: { ...change, atMs, node, link: number, isCopy: fact.from === COPY },
+    change: { ...change, atMs, changedAtMs: fact.changedAtMs, node, link: number, isCopy: fact.from === COPY },
     key: `${fact.to} ${subject} ${fact.changedAtMs}`,
   }
 }

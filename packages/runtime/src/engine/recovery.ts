@@ -77,6 +77,9 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
     if (rule === undefined) continue
     state.rules.add(rule)
     state.decisions.tokens.applyRule(rule)
+    const unrouted = state.unrouted.applyRule(rule)
+    const entity = unrouted && state.entities.get(unrouted)
+    if (entity !== undefined) state.show(entity)
   }
   queueVoid(state)
   for await (const [, value] of init.store.scan('audit', { reverse: true, limit: 1 })) {

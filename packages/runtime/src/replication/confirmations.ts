@@ -28,11 +28,12 @@ type StatusListener = (peer: NodeId, status: NodeStatus | undefined) => void
 export const confirmationOf = (state: RegistryState, confirmed: readonly NodeId[]): Confirmation => {
   const members = [...state.members.all()]
   const full = members.filter(({ id }) => !state.isEdge(id))
+  // A node that has just joined knows the members that are away only from the reports of the others. Those still name one that was just removed.
+  const away = state.members.unheardOf().filter((id) => !state.decisions.voids(id, 0))
   return {
     unconfirmed: members.filter(({ id }) => !confirmed.includes(id)).map((member) => nodeName(member.id, member)),
     stored: 1 + full.filter(({ id }) => confirmed.includes(id)).length,
-    // A node that has just joined knows the members that are away only from the reports of the others.
-    fullNodes: 1 + full.length + state.members.unheardOf().length,
+    fullNodes: 1 + full.length + away.length,
   }
 }
 

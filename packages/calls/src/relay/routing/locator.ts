@@ -64,7 +64,10 @@ export const locator =
     if (exposed.length === 0 && named.entities.length > 0)
       return fail('not_found', `${named.id} is not exposed; start it with rollcall run --expose PORT`)
     const { isOfService, name } = named
-    const connected = allowed.filter(({ id }) => directory.nodeOf(id) !== undefined)
+    // The tunnel of an instance that was taken out of routing may still be open.
+    const connected = allowed.filter(
+      ({ id, inactiveReason }) => directory.nodeOf(id) !== undefined && inactiveReason !== 'revoked',
+    )
     let chosen = connected[0]
     if (isOfService && pinned !== undefined) {
       chosen = allowed.find(({ id }) => id.endsWith(pinned))

@@ -29,6 +29,8 @@ export interface ChangeFilter {
 
 export interface LoggedChange extends Change {
   readonly atMs: number
+  /** The time that the change itself carries, such as that of a signed write. */
+  readonly changedAtMs: number
   readonly node: { readonly id: NodeId; readonly name: string }
   /** Number of its link in the chain of that node. */
   readonly link: number

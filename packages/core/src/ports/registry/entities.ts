@@ -4,12 +4,12 @@ import type {
   EntityRecord,
   EntityType,
   Failure,
-  GoodbyeReason,
   Health,
   JsonObject,
   NodeId,
   Operation,
   Result,
+  Signs,
   Status,
 } from '@rollcall/protocol'
 import type { BeatRejection } from './heartbeats.ts'
@@ -56,8 +56,8 @@ export interface EntityView {
   readonly status: Status
   /** True if the entity is active, but its connection is lost (U1). */
   readonly suspect?: boolean
-  /** Why an entity that has sent beats is inactive: the reason of its goodbye, `goodbye` if it stated none, or `silence`. */
-  readonly inactiveReason?: GoodbyeReason | 'goodbye' | 'silence' | undefined
+  /** Why it is inactive; undefined before its first beat. */
+  readonly inactiveReason?: Signs['inactiveReason']
   /** Absent for an entity of a linked registry; `healthIn` reads both. */
   readonly state?: Health
   /** It is active only by the last word of a watcher that is gone, and another watcher knows that it is not up (H2). */

@@ -19,8 +19,8 @@ export type TransitionKind = EntityTransitionKind | DeveloperTransitionKind | Se
 export type SuspicionKind = 'suspect' | 'recovered'
 export type SuspicionReason = 'connection_lost' | 'node_unreachable'
 /**
- * Cause of a transition. Active: `beat`. Inactive: `silence`, `goodbye`, `lease_ended`, or `from_future` after the clock of
- * this node was wrong. Deregistered: `owner`, `removed` by an operator, `unused` without any heartbeat, or `from_future`;
+ * Cause of a transition. Active: `beat`. Inactive: `silence`, `goodbye`, `lease_ended`, `revoked` with its token, or
+ * `from_future` after the clock of this node was wrong. Deregistered: `owner`, `removed` by an operator, `unused` without any heartbeat, or `from_future`;
  * an instance also `expired`, or `revoked` with its secret. Otherwise `owner`.
  */
 export type TransitionReason =

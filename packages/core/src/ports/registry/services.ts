@@ -1,5 +1,6 @@
 /** Writes to services with an owner (O1 to O6). The catalog reads them. */
 import type { DeveloperId, EntityId, Operation, Result, ServiceId, ServiceRecord } from '@rollcall/protocol'
+import type { Confirmation } from './cluster.ts'
 import type { Deregistered, RequestContext } from './entities.ts'
 
 export interface Services {
@@ -7,6 +8,8 @@ export interface Services {
   apply(operation: Operation, context: RequestContext): Promise<Result<ServiceView>>
   /** Replaces a service by a tombstone. Its instances are removed. */
   remove(operation: Operation, context: RequestContext): Promise<Result<Deregistered<ServiceId>>>
+  /** Waits a moment for the full nodes to have all changes of a service that this node has. */
+  confirmation(id: ServiceId): Promise<Confirmation>
   /** Asks the peers for a service that this node does not know (G3). */
   locate(id: ServiceId): Promise<Result<ServiceView>>
 }

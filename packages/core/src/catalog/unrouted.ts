@@ -1,0 +1,49 @@
+/**
+ * The instances that an admin has taken out of routing, because their token was revoked (P4d). They count as inactive whatever
+ * heartbeats they send, until a write that needs a valid token makes them somebody else's.
+ */
+import {
+  type EntityId,
+  type EntityRecord,
+  type Entry,
+  fieldUpdateTimes,
+  type RuleKey,
+  recordIn,
+  unroutingBy,
+} from '@rollcall/protocol'
+import type { ManagedTeams } from '../admission/teams.ts'
+
+/** Returns when a watcher last wrote its proof into the record, as it does with each new token. */
+export const takenOverMsOf = (record: EntityRecord): number | undefined =>
+  record.profile.watcherProof && fieldUpdateTimes(record).get('watcher_proof')
+
+export class Unrouted {
+  readonly #teams: ManagedTeams
+  /** The latest write of each instance that a revoked token has made. */
+  readonly #writtenMs = new Map<EntityId, number>()
+  /** Each heartbeat asks, and the answer needs all operations of the record decoded. */
+  readonly #takenOverMs = new WeakMap<EntityRecord, number>()
+
+  constructor(teams: ManagedTeams) {
+    this.#teams = teams
+  }
+
+  /** Returns the instance that the rule concerns, if any. */
+  applyRule(rule: RuleKey): EntityId | undefined {
+    const { id, writtenMs = 0 } = unroutingBy(rule) ?? {}
+    if (id !== undefined) this.#writtenMs.set(id, Math.max(writtenMs, this.#writtenMs.get(id) ?? 0))
+    return id
+  }
+
+  has(entry: Entry): boolean {
+    const writtenMs = this.#writtenMs.get(entry.id)
+    if (writtenMs === undefined) return false
+    const record = recordIn(entry)
+    if (record === undefined || record.registeredAtMs > writtenMs) return false
+    // Outside a managed team an update needs no token, so only a new registration brings the instance back.
+    if (this.#teams.get(record.developerId) === undefined) return true
+    const takenOverMs = this.#takenOverMs.get(record) ?? takenOverMsOf(record) ?? 0
+    this.#takenOverMs.set(record, takenOverMs)
+    return takenOverMs <= writtenMs
+  }
+}
