@@ -59,7 +59,8 @@ export const adminRuleRoutes: readonly Route[] = [
       services: SERVICES,
       check: field.flag({ description: 'Changes nothing.' }),
       prune: field.flag({
-        description: 'Removes the rules that are not listed, apart from disables that were set singly.',
+        description:
+          'Also removes the limits and disables that are not listed, apart from disables that were set singly. An allow or a watcher that a list lacks ends without it.',
       }),
       may_widen: field.flag({
         description: 'Without it, a service at which somebody could do more afterwards stays as it is.',

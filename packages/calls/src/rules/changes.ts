@@ -157,7 +157,10 @@ class Editor {
   /** The limit comes first, so that a node which catches up is never more open than before. */
   add(list: ListKind, items: readonly Item[]): Drafts {
     const ofAdmin = limitIn(this.#rules, list, true)
-    const drafts = items.map((item) => this.draft(list, item))
+    // An allow of the policy file that is set again stays one of the file.
+    const valuesOf = ({ item }: Item): readonly string[] =>
+      this.#on(list).find((rule) => rule.item === item && rule.isOfAdmin === this.#isAdmin)?.values ?? []
+    const drafts = items.map((item) => this.draft(list, item, valuesOf(item)))
     if (this.#isAdmin) return ok([this.draft('limit', { item: list }, this.#keptOfTeam(list)), ...drafts])
     const widens = items.some(({ item }) => ofAdmin?.values.includes(item) === false)
     return widens ? this.#ofAdmin() : ok([this.draft('limit', { item: list }), ...drafts])

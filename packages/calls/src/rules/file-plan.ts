@@ -132,7 +132,7 @@ export const deedsOfPlan = (registry: Registry, { scope, differences }: ServiceP
   const texts = differences.flatMap(({ change, text }) =>
     change === 'add' ? `+ ${text}` : change === 'remove' ? `- ${text}` : [],
   )
-  return inParts(texts.length > 0 ? texts : ['the team cannot set its removed rules again']).map((detail) => ({
+  return inParts(texts.length > 0 ? texts : ['the file now decides who is listed']).map((detail) => ({
     action: 'apply_rules',
     subject: found?.id ?? titleOfTarget(scope),
     team,

@@ -7,8 +7,13 @@ import { lastingIdOf } from './lasting-id.ts'
 import { ALL_CALLERS, ALL_TOOLS, allowedBy, allowItem, type ListKind, limitIn, policyOf } from './policy.ts'
 import { titleOfTarget } from './target.ts'
 
-/** The value of a disable that a file has set. Any other one may be for an incident, so no file lifts it. */
+/**
+ * The value of a disable or an allow that a file has set. Any other disable may be for an incident, so no file lifts it. Any other
+ * allow was never a line of a file, so it stays while the file says nothing about who may call its service.
+ */
 const OF_FILE = 'file'
+
+const isOfFile = ({ values }: Rule): boolean => values.includes(OF_FILE)
 
 const LIMIT_TEXTS = { allow: 'only allowed teams may call', watcher: 'only listed watchers get calls' } as const
 
@@ -81,29 +86,37 @@ export class ServicePlan {
     if (limit === undefined) this.#note('add', LIMIT_TEXTS[kind], false)
     for (const item of added)
       this.#note('add', textOf(kind, item), counting !== undefined && !held.some((rule) => covers(rule, item)))
-    for (const item of new Set(extra.map((rule) => rule.item))) this.#leftOver(textOf(kind, item), false)
+    for (const item of new Set(extra.map((rule) => rule.item))) this.#note('remove', textOf(kind, item), false)
     // The team has taken these back, and could set them again.
     const dormant = limit?.values.filter((item) => !present.has(item)) ?? []
-    const removed = this.#prunes ? extra : []
-    if (limit !== undefined && added.length + removed.length + dormant.length === 0) return
+    // The file takes over an allow that a command or an earlier release has set, so that deleting its line ends it.
+    const adopted = held.filter(
+      (rule) => rule.kind === 'allow' && rule.isOfAdmin && items.has(rule.item) && !isOfFile(rule),
+    )
+    if (limit !== undefined && added.length + extra.length + dormant.length + adopted.length === 0) return
     // An admin's rule can be on without any limit, after changes that did not see each other.
     const idle = counting === undefined ? this.#ofAdmins(kind).filter(({ item }) => !items.has(item)) : []
-    const ofTeam = held.flatMap((rule) => (rule.isOfAdmin || removed.includes(rule) ? [] : rule.item))
-    this.#restricting.push({ ...this.#draft('limit', kind), values: ofTeam }, ...[...removed, ...idle].map(turnedOff))
+    const ofTeam = held.flatMap((rule) => (rule.isOfAdmin || extra.includes(rule) ? [] : rule.item))
+    this.#restricting.push({ ...this.#draft('limit', kind), values: ofTeam }, ...[...extra, ...idle].map(turnedOff))
     this.#permitting.push(
-      ...added.map((item) => ({
+      ...[...added, ...adopted.map(({ item }) => item)].map((item) => ({
         ...this.#draft(kind, item),
-        note: kind === 'watcher' ? nameOfWatcher(this.#registry, item) : '',
+        ...(kind === 'watcher' ? { note: nameOfWatcher(this.#registry, item) } : { values: [OF_FILE] }),
       })),
     )
   }
 
-  /** The rules of the team stay, and decide again. */
+  /**
+   * Lifting the limit widens access, so it needs `prune`. The rules of the team then decide again. The file's allows end in any case.
+   * Its watchers stay with the limit, because whoever deletes that whole list wants more watchers to get calls, and not none.
+   */
   #planOpening(kind: ListKind, limit: Rule): void {
     const own = this.#ofAdmins(kind)
     this.#leftOver(LIMIT_TEXTS[kind], true)
-    for (const { item } of own) this.#leftOver(textOf(kind, item), false)
+    for (const rule of own)
+      this.#note(this.#prunes || isOfFile(rule) ? 'remove' : 'extra', textOf(kind, rule.item), false)
     if (this.#prunes) this.#permitting.push(...[...own, limit].map(turnedOff))
+    else this.#restricting.push(...own.filter(isOfFile).map(turnedOff))
   }
 
   /** @param wanted reasons by tools. */
@@ -113,15 +126,14 @@ export class ServicePlan {
       `disable ${tools || 'everything'}${reason && ` (${reason})`}`
     for (const [tools, note] of wanted) {
       const rule = held.get(tools)
-      if (rule !== undefined && (rule.note === note || !rule.values.includes(OF_FILE))) continue
+      if (rule !== undefined && (rule.note === note || !isOfFile(rule))) continue
       this.#note('add', text(tools, note), false)
       this.#restricting.push({ ...this.#draft('disable', tools), note, values: [OF_FILE] })
     }
     for (const rule of [...held.values()].filter(({ item }) => !wanted.has(item))) {
-      const isOfFile = rule.values.includes(OF_FILE)
-      if (isOfFile) this.#leftOver(text(rule.item, rule.note), true)
+      if (isOfFile(rule)) this.#leftOver(text(rule.item, rule.note), true)
       else this.#note('keep', text(rule.item, rule.note), false)
-      if (isOfFile && this.#prunes) this.#permitting.push(turnedOff(rule))
+      if (isOfFile(rule) && this.#prunes) this.#permitting.push(turnedOff(rule))
     }
   }
 
