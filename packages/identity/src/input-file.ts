@@ -6,6 +6,9 @@ import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 const FILE_MIB_MAX = 4
 const CHUNK_BYTES = 64 * 1024
 
+const tooLarge = (name: string): Error =>
+  new Error(`${name} is larger than ${FILE_MIB_MAX} MiB; check that it is the right file`)
+
 /**
  * Reads a file, a pipe or a device. Stops at the limit, because only files have a known size.
  * @throws Error if the path is a directory or the content is too large, or another file system error.
@@ -21,7 +24,7 @@ export const readInputFile = (path: string): Buffer => {
       parts.push(Buffer.from(chunk.subarray(0, length)))
       size += length
     }
-    throw new Error(`${path} is larger than ${FILE_MIB_MAX} MiB; check that it is the right file`)
+    throw tooLarge(path)
   } catch (error) {
     // Docker creates a directory for a mounted file that is missing. Node's message does not contain the path.
     if (error instanceof Error && 'code' in error && error.code === 'EISDIR')
@@ -30,6 +33,18 @@ export const readInputFile = (path: string): Buffer => {
   } finally {
     closeSync(file)
   }
+}
+
+/** Like `readInputFile`, for standard input, which cannot be opened by a path on every system. */
+export const readInputStream = async (stream: AsyncIterable<Buffer>, name: string): Promise<Buffer> => {
+  const parts: Buffer[] = []
+  let size = 0
+  for await (const part of stream) {
+    size += part.length
+    if (size > FILE_MIB_MAX * 2 ** 20) throw tooLarge(name)
+    parts.push(part)
+  }
+  return Buffer.concat(parts)
 }
 
 /** Reads a text like `decodeText`. @throws Error like `readInputFile`, and for another encoding. */

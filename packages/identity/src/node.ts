@@ -1,5 +1,5 @@
 export { generateSeed } from './derivation.ts'
-export { decodeText, encodingError, readInputFile, readTextFile } from './input-file.ts'
+export { decodeText, encodingError, readInputFile, readInputStream, readTextFile } from './input-file.ts'
 export { type InputPath, parsePath, withoutQuotes } from './input-path.ts'
 export { type Derivation, formatKeyFile, type KeyPair, keyPairOf, parseKeyFile } from './key-file.ts'
 export { readKeyFile, writeKeyFile } from './key-store.ts'

@@ -15,6 +15,7 @@ export const callPath = async (call: Call, url: string, method: string, data: Da
       const text = decoder?.decode(chunk, { stream: true })
       isLineOpen = text?.endsWith('\n') === false
       await context.write(text === undefined ? chunk : forTerminal(text))
+      if (context.outputFailure.aborted) break
     }
   } catch (error) {
     throw signal.aborted ? signal.reason : interrupted(target, `the answer is incomplete (${reasonOf(error)})`)

@@ -21,7 +21,7 @@ export const alertsMute = (command: Command) => {
     const [client, seconds] = [adminClient(context, token), Math.ceil(options.for / 1_000)]
     const id = await mutedId(client, service)
     const mute = { seconds, reason: options.reason ?? '' }
-    const answer = await context.progress('muting', client.muteAlerts(id, mute, token))
+    const answer = await context.change(`muted ${service}`, client.muteAlerts(id, mute, token))
     context.result({
       json: answer,
       quiet: [String(answer.until)],

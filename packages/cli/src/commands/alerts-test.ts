@@ -13,7 +13,7 @@ export const alertsTest = (command: Command) => {
   )
   return async (context: Context, receiver: string | undefined): Promise<number> => {
     const token = await adminToken(context, 'Testing alerts')
-    const answer = await context.progress('sending', context.client().testAlerts(receiver, token))
+    const answer = await context.change('requested a test message', context.client().testAlerts(receiver, token))
     const deliveries = objectsIn(answer.deliveries)
     const rows = deliveries.map((one) => [String(one.receiver), String(one.node), outcomeOf(one)])
     context.result({

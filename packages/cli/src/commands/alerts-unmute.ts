@@ -15,7 +15,7 @@ export const alertsUnmute = (command: Command) => {
     const client = adminClient(context, token)
     // A removed service can still have a mute.
     const id = parseServiceId(service) ?? (await mutedId(client, service))
-    const answer = await context.progress('unmuting', client.unmuteAlerts(id, token))
+    const answer = await context.change(`ended any mute of ${service}`, client.unmuteAlerts(id, token))
     context.result({
       json: answer,
       quiet: [String(answer.service_id ?? id)],

@@ -33,6 +33,7 @@ export const backup = (command: Command) => {
       const [registry = ''] = context.registries.urls
       return context.progress(`backing up ${registry}`, saveBackup(bytesFrom(registry, token), file, overwrite))
     })
+    context.changed(`saved the backup ${file}`)
     print(context, file, summary)
   }
 }

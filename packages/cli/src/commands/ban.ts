@@ -5,7 +5,7 @@ import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
-import { bannedIds, nothingHas, unknownSubjects } from '../remote/unknown-subjects.ts'
+import { bannedIds, unknownSubjects, unmatchedOf } from '../remote/unknown-subjects.ts'
 
 /** `rollcall ban`: removes entities, nodes, or developers with all their entities, and prevents their return. */
 export const ban = (command: Command) => {
@@ -17,12 +17,13 @@ export const ban = (command: Command) => {
   return async (context: Context, texts: readonly string[], options: DataOptions & StrictOptions): Promise<number> => {
     await clusterKey(context, options)
     const subjects = await findSubjects(context, texts)
-    const [unknown, banned] = await Promise.all([unknownSubjects(context, subjects), bannedIds(context)])
+    const [{ unknown, unchecked }, banned] = await Promise.all([unknownSubjects(context, subjects), bannedIds(context)])
     // A ban that is repeated, because too few nodes had confirmed it, has removed its subject already.
-    const unmatched = nothingHas(unknown.filter((id) => !banned.includes(id)))
-    const spread = await context.progress('banning', decideAll(context, options, { kind: 'ban', subjects }))
+    const isNew = (id: string): boolean => !banned.includes(id)
+    const unmatched = unmatchedOf({ unknown: unknown.filter(isNew), unchecked: unchecked.filter(isNew) })
+    const spread = await decideAll(context, options, { kind: 'ban', subjects }, (ids) => `stored the ban of ${ids}`)
     const human = [
-      ...(unmatched ? [`${unmatched}; the ban holds if it comes`] : []),
+      ...(unmatched ? [`${unmatched.message}; the ban holds if it comes`] : []),
       ...subjects.map((id) => `${id} is banned`),
     ]
     return reportRestriction(context, options, {

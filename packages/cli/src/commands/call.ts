@@ -77,7 +77,7 @@ export const call = (command: Command) => {
     if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0 && !options.direct) {
       if (options.header !== undefined || options.skipCheck)
         context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
-      return void (await cancelable(options.timeout, async (signal) => {
+      return void (await cancelable(context, options.timeout, async (signal) => {
         if (toolCall !== undefined && !isForAgent)
           return (await import('../call/through-node.ts')).callThroughNode(context, service, toolCall, signal)
         const asked = { text: what, skill: tool, data: data && argumentsIn(data), task, cancel }
@@ -91,7 +91,7 @@ export const call = (command: Command) => {
     if (!options.direct) await refuseIfRuled(context, named)
     if (toolCall !== undefined && !target.isRelayed)
       context.note(`calling ${target.name} directly at its own address, so no node checks or logs this call`)
-    await cancelable(options.timeout, async (signal) => {
+    await cancelable(context, options.timeout, async (signal) => {
       const begun = { context, target, headers, signal }
       if (toolCall !== undefined) return (await import('../call/call-tool.ts')).callTool(begun, toolCall)
       const url = what === undefined ? target.url : urlOf(target, what)
@@ -168,18 +168,23 @@ const method = (text: string): string => {
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
 /** Ends the work in order after the timeout or a signal, so that an MCP session is closed. */
-const cancelable = async (timeoutMs = 0, work: (signal: AbortSignal) => Promise<void>): Promise<void> => {
+const cancelable = async (
+  context: Context,
+  timeoutMs: number | undefined,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> => {
   const ending = new AbortController()
   const cancel = (code: string, exit: number, why: string): void =>
     ending.abort(new CommandError({ code, exit, message: `the call was canceled ${why}, and may have run` }))
-  const late = (): void => cancel('timeout', EXIT.unreachable, `after ${timeoutMs / 1_000} s`)
-  const timer = timeoutMs === 0 ? undefined : setTimeout(late, Math.min(timeoutMs, TIMEOUT_MS_MAX))
+  const late = (): void => cancel('timeout', EXIT.unreachable, `after ${Number(timeoutMs) / 1_000} s`)
+  const timer = !timeoutMs ? undefined : setTimeout(late, Math.min(timeoutMs, TIMEOUT_MS_MAX))
   const ignoreSignals = onStopSignal((signal) => {
     ignoreSignals()
     cancel('canceled', 128 + constants.signals[signal], `by ${signal}`)
   })
   try {
     await work(ending.signal)
+    context.changed('made the call')
   } finally {
     clearTimeout(timer)
     ignoreSignals()

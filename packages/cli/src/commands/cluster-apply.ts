@@ -12,10 +12,14 @@ export const clusterApply = (command: Command) => {
     ),
   )
     .argument('<file>', 'policy file (TOML), or - for standard input')
-    .option('--check', 'change nothing, and exit with 1 if the cluster differs from the file')
-    .option('--prune', 'also remove the teams and rules that the file leaves out')
+    .option(
+      '--check',
+      'change nothing; exit with 1 if the cluster differs from the file, or with 5 if a full node does not answer',
+    )
+    .option('--prune', 'also remove the teams, disables and limits that the file leaves out')
     .option('--yes', 'do not ask at a terminal, and agree to changes that widen access or cannot be undone')
-    .option('--strict', 'fail unless a majority of the full nodes has the policy')
+    .option('--strict', 'the default: fail unless a majority of the full nodes has the policy')
+    .option('--no-strict', 'exit with 0 however few nodes answer')
   return async (context: Context, path: string, options: ApplyOptions): Promise<number> =>
     (await import('../policy/apply.ts')).applyPolicy(context, path, options)
 }

@@ -18,6 +18,8 @@ export const clusterInit = (
     const { key, keyFile, nodes } = await withClusterKey(context, options, (config, { setUpNodes }) =>
       setUpNodes({ config, nowMs: context.nowMs(), log }, dataDirs),
     )
+    if (key === 'created') context.changed(`created the key ${keyFile}`)
+    for (const { dataDir, isAdmitted } of nodes) if (isAdmitted) context.changed(`admitted ${dataDir}`)
     context.result({
       json: {
         key,

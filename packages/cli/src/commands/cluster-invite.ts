@@ -34,14 +34,14 @@ export const clusterInvite = (command: Command) => {
         return invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs: context.nowMs() })
       },
     )
-    context.result({
+    await context.secret({
       json: { node_id: invited.nodeId, invitation: invited.invitation, addresses: invited.addresses },
       quiet: [invited.invitation],
       human: [invited.invitation],
     })
     context.note(`start the new node with: ${withVariables({ ROLLCALL_JOIN: 'INVITATION' }, 'rollcall node start')}`)
     context.note(
-      'it follows the policy of `rollcall cluster apply`; without one, give it the settings of the other nodes with --config, because by default, a node lets anyone read and register',
+      'it follows the policy of `rollcall cluster apply`; without one, give it the settings of the other nodes with --config',
     )
     context.note(`it connects to ${invited.addresses.join(' or ')}; pass --address if that is unreachable from there`)
     if (id === undefined) context.note('the invitation contains the private key of the new node: keep it secret')

@@ -62,6 +62,7 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
     if (folder !== undefined && paths !== undefined) {
       const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: context.nowMs() })
       await writeFiles(folder, paths, made)
+      context.changed(`saved a new key and its handover in ${folder}`)
     }
     const showsAll = options.all === true
     context.result({
@@ -162,7 +163,7 @@ const adviceOn = ({ items, kept, held }: Review): readonly string[] => [
     ? ['Admin tokens are left out, unless you pass --keep ID.']
     : []),
   ...(held.decisions.policies.current.length > 0 && !kept.decisions.some(({ policy }) => policy !== undefined)
-    ? ['NO POLICY IS KEPT. Each node will follow its own settings, which may let anyone in, until you apply one.']
+    ? ['NO POLICY IS KEPT. Each node will follow its own settings until you apply one.']
     : []),
 ]
 

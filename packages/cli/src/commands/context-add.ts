@@ -15,6 +15,7 @@ export const contextAdd = (command: Command) => {
     const saved = readContexts(context.environment)
     const name = savedName(saved, text)
     writeContexts(context.environment, { ...saved, registries: new Map([...saved.registries, [name, urls]]) })
+    context.changed(`saved the context ${name}`)
     context.result({ json: { name, registries: urls }, quiet: [name], human: [`saved ${name}: ${urls.join(', ')}`] })
     for (const url of urls.filter(isEditorUrl)) context.warn(`${url} ${NOT_FOR_COMMANDS}`)
     if (saved.current !== name) context.note(`use it with: rollcall context use ${name}`)

@@ -13,6 +13,7 @@ export const contextRemove = (command: Command) => {
       current: current === name ? undefined : current,
       registries: new Map([...registries].filter(([other]) => other !== name)),
     })
+    context.changed(`removed the context ${name}`)
     context.result({ json: { name, removed: true }, quiet: [name], human: [`removed ${name}`] })
   }
 }

@@ -10,6 +10,7 @@ export const contextUse = (command: Command) => {
     const name = savedName(saved, text)
     const urls = registriesOf(saved, name)
     writeContexts(context.environment, { ...saved, current: name })
+    context.changed(`made ${name} the current context`)
     context.result({ json: { name, registries: urls }, quiet: [name], human: [`using ${name}: ${urls.join(', ')}`] })
     const { source } = context.registries
     if (source !== `context ${name}`) context.note(`${source} still takes precedence`)

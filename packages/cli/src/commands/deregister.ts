@@ -25,7 +25,7 @@ export const deregister = (command: Command) => {
     const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
     const id = await findEntityToChange(context, text)
     const client = context.client(signer)
-    await context.progress('deregistering', client.deregister(id, { by: signsFor(signer, id) }))
+    await context.change(`deregistered ${id}`, client.deregister(id, { by: signsFor(signer, id) }))
     context.result({ json: { entity_id: id, status: 'deregistered' }, quiet: [id], human: [`deregistered ${id}`] })
   }
 }

@@ -23,7 +23,10 @@ export const developerRegister = (command: Command) => {
   )
   return async (context: Context, options: Options): Promise<undefined> => {
     const developer = await developerInUse(context)
-    const answer = await context.progress('registering', developer.register(options, registrationToken(context)))
+    const answer = await context.change(
+      `registered the developer ${developer.id}`,
+      developer.register(options, registrationToken(context)),
+    )
     context.result({ json: answer, quiet: [String(answer.developer_id)], human: answerFacts(answer) })
   }
 }

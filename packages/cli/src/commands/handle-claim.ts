@@ -13,7 +13,7 @@ export const handleClaim = (command: Command) => {
     .argument('<handle>', 'handle of a-z, 0-9 and -', foldHandle)
   return async (context: Context, handle: string): Promise<undefined> => {
     const developer = await developerInUse(context)
-    const answer = await context.progress('claiming', developer.claimHandle(handle))
+    const answer = await context.change(`claimed the handle ${handle}`, developer.claimHandle(handle))
     context.result({ json: answer, quiet: [handle], human: [`${developer.id} holds ${handle}`] })
   }
 }

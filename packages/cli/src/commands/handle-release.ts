@@ -10,7 +10,7 @@ export const handleRelease = (command: Command) => {
     .argument('<handle>', 'handle to release', foldHandle)
   return async (context: Context, handle: string): Promise<undefined> => {
     const developer = await developerInUse(context)
-    const answer = await context.progress('releasing', developer.releaseHandle(handle))
+    const answer = await context.change(`released the handle ${handle}`, developer.releaseHandle(handle))
     context.result({ json: answer, quiet: [handle], human: [`released ${handle}`] })
   }
 }

@@ -32,6 +32,7 @@ export const keysDerive = (command: Command) => {
     if (out !== undefined) {
       const written = await writeKeyFile(out, pair, { overwrite: options.force === true })
       if (!written.ok) throw new LocalError(written)
+      context.changed(`saved the key ${out}`)
     }
     const view = keyView(pair, out)
     context.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })

@@ -12,6 +12,7 @@ export const keysNew = (command: Command) => {
     const path = context.keyPath
     const written = await writeKeyFile(path, pair, { overwrite: options.force === true })
     if (!written.ok) throw new LocalError({ ...written, message: `${written.message}; pass --force to overwrite it` })
+    context.changed(`created the key ${path}`)
     const view = keyView(pair, path)
     context.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })
   }

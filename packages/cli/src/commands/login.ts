@@ -45,6 +45,7 @@ export const login = (command: Command) => {
       stop.abort(new CommandError({ code: 'canceled', exit: 128 + constants.signals[signal], message }))
     })
     const { login, caller } = await logIn(context, options, stop.signal).finally(release)
+    context.changed(`saved the login of ${login.name}`)
     print(context, login, caller)
   }
 }

@@ -4,7 +4,7 @@ import { disconnectService } from '../login/connect-service.ts'
 import { withLock } from '../login/lock.ts'
 import { isForAny, loginFileOf, readLogins, type SavedLogin, writeLogins } from '../login/login-file.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError } from '../program/failure.ts'
+import { CommandError, EXIT } from '../program/failure.ts'
 
 /** `rollcall logout`: deletes the login at the registries in use, and revokes its refresh token. That asks no node. */
 export const logout = (command: Command) => {
@@ -15,10 +15,12 @@ export const logout = (command: Command) => {
     if (service !== undefined) return disconnectService(context, service)
     const [path, { urls }] = [loginFileOf(context.environment), context.registries]
     const { deleted, kept } = existsSync(path) ? await withLock(path, () => remove(context, path, urls)) : NOTHING
+    for (const { name } of deleted) context.changed(`deleted the login of ${name}`)
+    const problems: string[] = []
     const logins = await Promise.all(
       deleted.map(async (login) => {
         const { name, issuer, registries } = login
-        return { name, issuer, registries, revoked: await revoke(context, login) }
+        return { name, issuer, registries, revoked: await revoke(context, login, problems) }
       }),
     )
     const lines = logins.map(({ name, registries }) => `logged out ${name} at ${registries.join(', ')}`)
@@ -28,6 +30,13 @@ export const logout = (command: Command) => {
       human: lines.length > 0 ? lines : [`not logged in at ${urls.join(', ')}`],
       notes: kept.map(({ registries }) => `still logged in at ${registries.join(', ')}`),
     })
+    if (problems.length > 0)
+      throw new CommandError({
+        code: 'unreachable',
+        exit: EXIT.unreachable,
+        message: `the refresh token is deleted, but not revoked: ${problems.join('; ')}`,
+        remedy: 'If somebody may have a copy of it, end the session at the issuer.',
+      })
   }
 }
 
@@ -42,7 +51,7 @@ const remove = (context: Context, path: string, urls: readonly string[]): typeof
   return { deleted: logins.filter((one) => !kept.includes(one)), kept }
 }
 
-const revoke = async (context: Context, login: SavedLogin): Promise<boolean> => {
+const revoke = async (context: Context, login: SavedLogin, problems: string[]): Promise<boolean> => {
   if (login.refreshToken === undefined) return false
   const { Issuer } = await import('../login/issuer.ts')
   try {
@@ -50,7 +59,7 @@ const revoke = async (context: Context, login: SavedLogin): Promise<boolean> => 
     context.note(`the refresh token is deleted, but not revoked: ${login.issuer} does not offer that`)
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
-    context.warn(`the refresh token is deleted, but not revoked: ${error.message}`)
+    problems.push(error.message)
   }
   return false
 }

@@ -23,7 +23,7 @@ export const nameBind = (command: Command) => {
     const developer = await developerInUse(context)
     const id = await findEntityToChange(context, text)
     const binding = { entityId: id, name, version: options.versionLabel }
-    const answer = await context.progress('binding', developer.bindName(binding))
+    const answer = await context.change(`bound the name ${name} to ${id}`, developer.bindName(binding))
     const fqan = String(answer.fqan)
     context.result({ json: answer, quiet: [fqan], human: [`bound ${fqan} to ${id}`] })
   }

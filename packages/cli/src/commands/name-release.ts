@@ -8,7 +8,7 @@ export const nameRelease = (command: Command) => {
   command.description('release a full name').argument('<fqan>', 'handle/name, or registry/handle/name', fullName)
   return async (context: Context, fqan: Fqan): Promise<undefined> => {
     const developer = await developerInUse(context)
-    const answer = await context.progress('releasing', developer.releaseName(fqan))
+    const answer = await context.change(`released the name ${fqan.handle}/${fqan.name}`, developer.releaseName(fqan))
     const text = String(answer.fqan)
     context.result({ json: answer, quiet: [text], human: [`released ${text}`] })
   }

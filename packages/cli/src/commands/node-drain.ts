@@ -18,7 +18,7 @@ export const nodeDrain = (command: Command) => {
     const registry = context.registries.urls.slice(0, 1)
     const client = context.clientOf(registry)
     if (options.undo === true) {
-      const answer = await context.progress('reverting the drain', client.undoDrain(token))
+      const answer = await context.change(`ended the drain of ${registry.join()}`, client.undoDrain(token))
       context.result({
         json: answer,
         quiet: ['accepting'],
@@ -26,7 +26,7 @@ export const nodeDrain = (command: Command) => {
       })
       return EXIT.ok
     }
-    const answer = await context.progress('draining', client.drain(token))
+    const answer = await context.change(`drained ${registry.join()}`, client.drain(token))
     context.result({
       json: answer,
       quiet: ['draining'],

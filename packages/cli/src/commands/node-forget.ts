@@ -26,8 +26,15 @@ export const nodeForget = (command: Command) => {
     if (first !== undefined) {
       const { code } = first.error
       const reasons = failures.map(({ node, error }) => `${node}: ${error.message}`).join('; ')
-      throw new CommandError({ code, exit: errorSpec(code).exit, message: `${text} is still listed by ${reasons}` })
+      throw new CommandError({ code, exit: errorSpec(code).exit, message: `${text} may still be listed by ${reasons}` })
     }
+    const silent = urls.filter((url) => !views.some((view) => view.url === url))
+    if (silent.length > 0)
+      throw new CommandError({
+        code: 'unreachable',
+        exit: EXIT.unreachable,
+        message: `${silent.join(', ')} did not answer, and may still list ${text}`,
+      })
     const names = views.map(({ self }) => self.name)
     context.result({
       json: { node_id: id, forgotten_by: names },
@@ -50,7 +57,7 @@ const forgetAt = async (
   { id, token }: { readonly id: string; readonly token: string },
 ): Promise<readonly { readonly node: string; readonly error: RollcallError }[]> => {
   try {
-    await context.clientOf([url]).forgetNode(id, token)
+    await context.change(`made ${self.name} forget the node`, context.clientOf([url]).forgetNode(id, token))
     return []
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error

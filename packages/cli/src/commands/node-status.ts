@@ -9,7 +9,9 @@ import { type ClusterStatus, healthLines, healthWord } from '../remote/cluster-h
 
 /** `rollcall node status`: prints the state of a node and of its cluster. */
 export const nodeStatus = (command: Command) => {
-  withWatchOption(command.description('show the state of a node and of its cluster'))
+  withWatchOption(
+    command.description('show the state of a node and of its cluster; exits with 1 unless the cluster is healthy'),
+  )
   return (context: Context, options: WatchOptions): Promise<number> => {
     const client = context.client()
     return printAnswer(context, options, async (signal) => {
@@ -17,7 +19,7 @@ export const nodeStatus = (command: Command) => {
       const [cluster, { not_ready: problem }] = await context.progress('fetching the status', answers)
       const self = cluster.nodes.find((node) => node.self === true)
       return {
-        exit: EXIT.ok,
+        exit: cluster.healthy ? EXIT.ok : EXIT.failed,
         json: { ...cluster, self: self ?? null },
         quiet: [healthWord(cluster)],
         human: [

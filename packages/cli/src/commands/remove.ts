@@ -19,7 +19,7 @@ import { UsageError } from '../program/failure.ts'
 import { allEntities, allTombstones } from '../remote/all-entries.ts'
 import { askAll } from '../remote/ask-all.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
-import { nothingHas, unknownSubjects } from '../remote/unknown-subjects.ts'
+import { nothingHas, unknownSubjects, unmatchedOf } from '../remote/unknown-subjects.ts'
 import { whatEnds } from '../remote/what-ends.ts'
 
 interface RemoveOptions extends DataOptions, ConfirmOptions, StrictOptions {
@@ -35,6 +35,10 @@ interface RemoveOptions extends DataOptions, ConfirmOptions, StrictOptions {
 const KINDS = ['unused', 'inactive', 'deregistered', 'watcher'] as const
 type Kind = (typeof KINDS)[number]
 const OLDER_THAN = '10m'
+const NO_MATCH = {
+  message: 'no instance matches',
+  remedy: 'Check the options, or pass --no-strict if that is expected.',
+}
 
 /** `rollcall remove`: removes entities, or developers with their entities. All of them may register again. */
 export const remove = (command: Command) => {
@@ -78,22 +82,26 @@ export const remove = (command: Command) => {
     const subjects = found?.subjects ?? (await findSubjects(context, texts))
     for (const id of subjects.flatMap((subject) => parseDeveloperId(subject) ?? []))
       await confirm(context, options, `removing ${id} ends ${await whatEnds(context, id)}`)
-    const unknown = kind === undefined ? await unknownSubjects(context, subjects) : []
+    const strangers = await unknownSubjects(context, kind === undefined ? subjects : [])
     const issuedAtMs = Math.max(context.nowMs(), found?.newestMs ?? 0)
-    const spread = await context.progress(
-      `removing ${subjects.length}`,
-      decideAll(context, options, { kind: 'remove', subjects, issuedAtMs }),
+    const spread = await decideAll(
+      context,
+      options,
+      { kind: 'remove', subjects, issuedAtMs },
+      (ids) => `stored the removal of ${ids}`,
     )
     const noun = subjects.length === 1 ? 'instance' : 'instances'
     const human =
       kind === undefined
-        ? subjects.map((id) => (unknown.includes(id) && nothingHas([id])) || `removed ${id}`)
+        ? subjects.map((id) => (strangers.unknown.includes(id) ? nothingHas([id]) : `removed ${id}`))
         : [
             kind === 'watcher'
               ? `removed ${subjects.length} ${noun} of the watcher ${options.watcher}`
               : `removed ${subjects.length} ${kind} ${noun}`,
           ]
-    const unmatched = subjects.length === 0 ? 'no instance matches' : nothingHas(unknown)
+    // A name or a text can be mistyped. Tidying up by age alone is done if nothing is that old.
+    const mustMatch = options.strict === true || (options.watcher ?? search) !== undefined
+    const unmatched = subjects.length === 0 && mustMatch ? NO_MATCH : unmatchedOf(strangers)
     return reportRestriction(context, options, {
       json: { removed: subjects.length },
       quiet: subjects,
@@ -106,7 +114,12 @@ export const remove = (command: Command) => {
 
 /** Removes all unused entities with one decision, however many they are. Each node finds them itself (C3b). */
 const removeUnused = async (context: Context, options: RemoveOptions, issuedAtMs: number): Promise<number> => {
-  const spread = await decideAll(context, options, { kind: 'remove', subjects: [UNUSED], issuedAtMs })
+  const spread = await decideAll(
+    context,
+    options,
+    { kind: 'remove', subjects: [UNUSED], issuedAtMs },
+    () => 'stored the removal of unused instances',
+  )
   const before = new Date(issuedAtMs).toISOString()
   return reportRestriction(context, options, {
     spread,

@@ -21,6 +21,7 @@ export const restore = (command: Command) => {
       context.progress(`restoring ${folder}`, restoreBackup(file, folder, { replace })),
     )
     const { nodeId, madeAt, hasKey, rows, movedTo, members } = restored
+    context.changed(`restored ${folder}`)
     context.result({
       json: {
         data_dir: folder,
@@ -46,10 +47,12 @@ export const restore = (command: Command) => {
       `if no other node is left, all changes after ${madeAt} are lost: the tokens and secrets that were revoked or replaced since the backup work again, tools that were disabled run again, and later teams, tokens, bans, rules and approvals are gone`,
     )
     context.warn(
-      'without another node, a policy that was applied after the backup is gone too, so this node may be open to anyone until you repeat `rollcall cluster apply FILE`',
+      'without another node, a policy that was applied after the backup is gone too, so this node follows the earlier one, or its own settings, until you repeat `rollcall cluster apply FILE`',
     )
     const data = `--data ${shellQuote(folder)}`
-    const removals = members.map(({ id, name }) => `     rollcall cluster remove ${id} ${data}${name && ` # ${name}`}`)
+    const removals = members.map(
+      ({ id, name }) => `     rollcall cluster remove ${id} ${data} --no-strict${name && ` # ${name}`}`,
+    )
     for (const line of [
       'if no other node is left, these steps remain:',
       `  - put your copy of cluster.key into ${folder}, and start the node where only you can reach it`,

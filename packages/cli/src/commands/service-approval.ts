@@ -2,7 +2,7 @@ import type { ApprovalsJson } from '@rollcall/answers'
 import { Argument, type Command } from 'commander'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { counted } from '../output/counted.ts'
-import { riskOfLoss, warnOfUnconfirmed } from '../output/restriction.ts'
+import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
@@ -13,11 +13,16 @@ export const serviceApproval = (command: Command) => {
   ).addArgument(
     new Argument('[state]', 'turning it on also approves all current tool definitions').choices(['on', 'off']),
   )
-  return async (context: Context, state: 'on' | 'off' | undefined): Promise<undefined> => {
+  withStrictOption(command)
+  return async (
+    context: Context,
+    state: 'on' | 'off' | undefined,
+    options: StrictOptions,
+  ): Promise<number | undefined> => {
     if (state === undefined) return listWaiting(context)
     const token = await adminToken(context, 'Changing approval')
-    const answer = await context.progress(
-      'changing',
+    const answer = await context.change(
+      `turned approval ${state}`,
       adminClient(context, token).requireApproval(state === 'on', token),
     )
     const approved = `approved ${counted(answer.tools, 'tool')} of ${counted(answer.services, 'service')}, as they run now`
@@ -27,8 +32,7 @@ export const serviceApproval = (command: Command) => {
         : answer.was_required
           ? 'approval was on already'
           : `approval is on; ${approved}`
-    context.result({ json: answer, quiet: [state], human: [...(answer.changed ? riskOfLoss(answer) : []), line] })
-    warnOfUnconfirmed(context, answer)
+    return reportRestriction(context, options, { spread: answer, json: answer, quiet: [state], human: [line] })
   }
 }
 

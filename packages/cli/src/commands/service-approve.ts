@@ -1,17 +1,17 @@
 import { createHash } from 'node:crypto'
-import type { ApprovalsJson, DefinitionJson } from '@rollcall/answers'
+import type { ApprovalsJson, ConfirmationJson, DefinitionJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
 import { matchesPattern, revealed } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
-import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
+import { type ConfirmOptions, canAsk, confirm } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
-import { warnOfUnconfirmed } from '../output/restriction.ts'
+import { requireDone, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { changeLines } from '../output/tools.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 
-interface Options extends ConfirmOptions {
+interface Options extends ConfirmOptions, StrictOptions {
   readonly dryRun?: true
   readonly expect?: string
 }
@@ -21,12 +21,12 @@ const AT_ONCE = 500
 
 /** `rollcall service approve`: shows what has changed in a service, and approves exactly that. */
 export const serviceApprove = (command: Command) => {
-  withYesOption(
-    withTokenOption(command.description('show the new and changed definitions of a service, and approve them')),
-  )
+  withTokenOption(command.description('show the new and changed definitions of a service, and approve them'))
     .argument('<service>', 'TEAM/NAME, or TEAM/NAME:TOOL for only some tools')
     .option('--dry-run', 'only show them, with the hash for --expect')
     .option('--expect <hash>', 'approve only if the waiting definitions are the same as in that dry run')
+    .option('--yes', 'approve whatever waits, without asking; a script needs this or --expect')
+  withStrictOption(command)
   return async (context: Context, target: string, options: Options): Promise<undefined> => {
     const token = await adminToken(context, 'Approving')
     const client = adminClient(context, token)
@@ -57,16 +57,27 @@ export const serviceApprove = (command: Command) => {
       for (const line of [...changeLines({ changes }, context.style), ...warnings, '']) context.line(line)
     if (options.dryRun) return finish(0, `to approve exactly this, repeat the command with --expect ${hash}`)
     if ((options.expect ?? hash) !== hash) throw new CommandError(OTHERS_WAIT)
+    if (options.expect === undefined && !options.yes && !canAsk(context))
+      throw new UsageError(
+        `nothing was approved, because nobody has agreed to these definitions; pass --expect ${hash} for exactly these, or --yes for whatever waits`,
+      )
     await confirm(context, options, `approving ${counted(definitions.length, 'definition')}`)
     let approved = 0
+    let spread: ConfirmationJson = {}
     for (let at = 0; at < fingerprints.length; at += AT_ONCE) {
-      const answer = await client.approve(id, fingerprints.slice(at, at + AT_ONCE), token)
+      const request = client.approve(id, fingerprints.slice(at, at + AT_ONCE), token)
+      const answer = await context.change(`approved definitions of ${target}`, request, (one) => one.approved > 0)
       approved += answer.approved
-      warnOfUnconfirmed(context, answer)
+      spread = answer
     }
+    finish(approved, `approved ${counted(approved, 'definition')} of ${target}`)
     if (approved < definitions.length)
-      context.warn('the others no longer wait; repeat the command to see whether new ones do')
-    return finish(approved, `approved ${counted(approved, 'definition')} of ${target}`)
+      throw new CommandError({
+        ...OTHERS_WAIT,
+        message: `${definitions.length - approved} of the definitions no longer wait`,
+        remedy: 'Repeat the command to see whether new ones do.',
+      })
+    requireDone(context, options, { spread })
   }
 }
 

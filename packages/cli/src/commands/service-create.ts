@@ -38,13 +38,16 @@ export const serviceCreate = (command: Command) => {
     const developer = await developerInUse(context)
     const expiry = options.expire === undefined ? {} : { expireMs: options.expire }
     const yielding = await ownHolders(context.client(), developer.id, foldText(name))
-    const created = await context.progress(
-      'creating',
+    context.ifUnfinished(
+      `Nobody has its secret. \`rollcall service rotate ${name} --overlap 0\` prints a new one. If there is no such service, repeat this command.`,
+    )
+    const created = await context.change(
+      `created the service ${name}`,
       developer.createService(name, { ...token, ...expiry, ...(options.mcpName && { mcpName: options.mcpName }) }),
     )
     const { service } = created
     const notes = service.developer_handle === undefined ? [HANDLE_HINT] : []
-    context.result({ ...secretViews(context, created, `Created the service ${fullNameOf(service)}.`), notes })
+    await context.secret({ ...secretViews(context, created, `Created the service ${fullNameOf(service)}.`), notes })
     const rival = rivalLine(service)
     if (rival !== undefined) context.warn(rival)
     if (yielding.length > 0)

@@ -11,7 +11,10 @@ export const serviceRestart = (command: Command) => {
   ).argument('<service>', 'TEAM/NAME')
   return async (context: Context, service: string): Promise<number> => {
     const token = await adminToken(context, 'Restarting a service', 'the token of its team or an admin token')
-    const answer = await context.progress('restarting', adminClient(context, token).restartService(service, token))
+    const answer = await context.change(
+      `requested a restart of ${service}`,
+      adminClient(context, token).restartService(service, token),
+    )
     context.result({
       json: answer,
       quiet: answer.instances.map(({ state }) => state),

@@ -1,6 +1,8 @@
+import type { ConfirmationJson } from '@rollcall/answers'
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { developerInUse } from '../credentials/developer.ts'
+import { requireDone, riskOfLoss, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { fullNameOf, SERVICE_ARGUMENT, secretViews } from '../output/service.ts'
 import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
@@ -11,18 +13,30 @@ export const serviceRotate = (command: Command) => {
     .description('replace the secret of a service; earlier secrets and their instances expire after an overlap')
     .argument('<service>', SERVICE_ARGUMENT)
     .option('--overlap <time>', 'time for which earlier secrets stay valid, 0 after a leak (default: 10m)', durationMs)
-  return async (context: Context, name: string, { overlap }: { readonly overlap?: number }): Promise<undefined> => {
+  withStrictOption(command)
+  return async (
+    context: Context,
+    name: string,
+    { overlap, ...strictness }: StrictOptions & { readonly overlap?: number },
+  ): Promise<undefined> => {
     const developer = await developerInUse(context)
     const options = overlap === undefined ? {} : { overlapMs: overlap }
-    const rotated = await context.progress('rotating', developer.rotateService(name, options))
+    context.ifUnfinished('Nobody has the new secret. Repeat the command for another one.')
+    const rotated = await context.change(`replaced the secret of ${name}`, developer.rotateService(name, options))
     const until = rotated.service.keys
       .flatMap((key) => key.until ?? [])
       .sort()
       .at(-1)
     const end = until === undefined ? 'now' : `${ago(until, context.nowMs())}, at ${until}`
-    context.result({
-      ...secretViews(context, rotated, `Rotated the service ${fullNameOf(rotated.service)}.`),
-      notes: [`earlier secrets and their instances expire ${end}`],
-    })
+    const spread = rotated.service as ConfirmationJson
+    const views = secretViews(context, rotated, `Rotated the service ${fullNameOf(rotated.service)}.`)
+    await context.secret({ ...views, human: [...riskOfLoss(spread), ...views.human] })
+    requireDone(
+      context,
+      strictness,
+      { spread },
+      'Until then they refuse the new secret. If you rotate there too, rotate once more afterwards.',
+    )
+    context.note(`earlier secrets and their instances expire ${end}`)
   }
 }

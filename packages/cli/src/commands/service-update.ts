@@ -22,9 +22,13 @@ export const serviceUpdate = (command: Command) => {
     if (expire === undefined && mcpName === undefined) throw new UsageError('pass --expire or --mcp-name.')
     const developer = await developerInUse(context)
     const reserved =
-      mcpName === undefined ? undefined : await context.progress('updating', developer.reserveMcpName(name, mcpName))
+      mcpName === undefined
+        ? undefined
+        : await context.change(`reserved ${mcpName} for ${name}`, developer.reserveMcpName(name, mcpName))
     const service =
-      expire === undefined ? reserved : await context.progress('updating', developer.setServiceExpiry(name, expire))
+      expire === undefined
+        ? reserved
+        : await context.change(`set the expiry of ${name}`, developer.setServiceExpiry(name, expire))
     if (service === undefined) return
     const title = fullNameOf(service)
     const human = [

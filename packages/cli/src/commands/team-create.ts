@@ -15,6 +15,7 @@ export const teamCreate = (command: Command) => {
   return async (context: Context, name: string, options: TeamKeyOptions): Promise<undefined> => {
     await clusterKey(context, options)
     const team = await prepareTeam(context, name, options, await context.progress('creating', listTeams(context)))
+    context.ifUnfinished('Repeat the command, which completes the team.')
     await team.create()
     print(context, team, options)
   }

@@ -21,12 +21,13 @@ export const teamRemove = (command: Command) => {
     options: DataOptions & ConfirmOptions & StrictOptions,
   ): Promise<number> => {
     await clusterKey(context, options)
-    const { developer_id: id } = await findTeam(context, name)
+    const team = await findTeam(context, name)
+    const id = team.developer_id
     const tokens = await tokensOfTeam(context, options, id)
     const ends = `${await whatEnds(context, id)}, and revokes ${counted(tokens.length, 'token')}`
     await confirm(context, options, `removing ${name} ends ${ends}`)
     return reportRestriction(context, options, {
-      spread: await context.progress('removing', removeTeam(context, options, id, tokens)),
+      spread: await removeTeam(context, options, team, tokens),
       json: { name, developer_id: id, revoked: tokens },
       quiet: [id],
       human: [`removed the team ${name}`],

@@ -36,13 +36,10 @@ export const teamToken = (command: Command) => {
       throw new UsageError(
         `the team ${name} was created from a key file: pass it as --from-key, or pass --no-key. If the cluster key was replaced without the key of this team, \`rollcall cluster rekey --team-tokens FILE\` adds it.`,
       )
-    const minted = await context.progress(
-      'minting',
-      mintClusterToken(context, options, { scopes, teams: [teamId], lifetimeMs: expires, note }),
-    )
+    const minted = await mintClusterToken(context, options, { scopes, teams: [teamId], lifetimeMs: expires, note })
     const token = hasKey ? formatTeamToken({ token: minted.token, team: name, seed }) : minted.token
     const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
-    context.result({
+    await context.secret({
       json: { ...minted, token, team: name, has_key: hasKey },
       quiet: [token],
       human: [token],

@@ -1,7 +1,7 @@
 import { fitsInUrl, LIMITS, SCOPES, type Scope } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
-import { mintClusterToken } from '../credentials/cluster-tokens.ts'
+import { mintClusterToken, unprintedAdvice } from '../credentials/cluster-tokens.ts'
 import { lifetimeMs, scopeOption } from '../credentials/token-options.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -33,11 +33,11 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
     throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')
   if (handle.length > LIMITS.teamsMax) throw new UsageError(`too many teams (limit ${LIMITS.teamsMax}).`)
   const rights = { scopes: scope, teams: handle, lifetimeMs: expires, note: options.note }
-  const minted = await context.progress('minting', mintClusterToken(context, options, rights))
+  const minted = await mintClusterToken(context, options, rights)
   const { id, token, expires_at: expiresAt } = minted
   const isForZynd = fitsInUrl({ scopes: scope, teams: handle })
   const zyndUrl = `${context.registries.urls[0]}/t/${token}`
-  context.result({
+  await context.secret({
     json: { ...minted, ...(isForZynd && { zynd_registry_url: zyndUrl }) },
     quiet: [token],
     human: [token],
@@ -58,7 +58,13 @@ const mintForNode = async (context: Context, options: Options): Promise<void> =>
   const { mintToken } = await import('@rollcall/node/admin-tokens')
   const { token, entry } = mintToken(file, options.note, scope)
   const { id, createdAt, note } = entry
-  context.result({ json: { id, token, scope, created_at: createdAt, note, file }, quiet: [token], human: [token] })
+  context.changed(`created the token ${id}`)
+  context.ifUnfinished(unprintedAdvice(id))
+  await context.secret({
+    json: { id, token, scope, created_at: createdAt, note, file },
+    quiet: [token],
+    human: [token],
+  })
   context.note(
     `saved the hash of token ${id} in ${file}; the token is not shown again. Nodes that use this file accept it immediately`,
   )

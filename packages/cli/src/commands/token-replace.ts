@@ -2,15 +2,16 @@ import { CLUSTER_TOKEN_PREFIX, type DeveloperId, formatTeamToken, parseTeamToken
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { clusterKey } from '../credentials/cluster-key.ts'
-import { clusterTokenId, listClusterTokens, mintClusterToken } from '../credentials/cluster-tokens.ts'
+import { clusterTokenId, listClusterTokens, prepareClusterToken } from '../credentials/cluster-tokens.ts'
 import { listTeams, type TeamKeyOptions, teamKey } from '../credentials/teams.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
 import { tokenIn } from '../credentials/token-text.ts'
 import { withDataOptions } from '../local/data-folder.ts'
+import { requireDone, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 
-interface Options extends TeamKeyOptions {
+interface Options extends TeamKeyOptions, StrictOptions {
   readonly overlap?: number
   readonly note?: string
   readonly expires?: number
@@ -43,6 +44,7 @@ export const tokenReplace = (
     .option('--note <text>', 'who or what has the token (default: the note of the old one)')
     .option('--no-key', 'leave out the key of the team, as `team token --no-key` does')
     .option('--from-key <file>', 'key of a team that was created with --from-key')
+  withStrictOption(command)
   return async (context, given, options) => {
     const { overlap = OVERLAP_MS } = options
     if (overlap > OVERLAP_MS_MAX) throw new UsageError('invalid --overlap: expected at most a year.')
@@ -56,28 +58,47 @@ export const tokenReplace = (
     const team = options.key === false ? undefined : await teamKeyOf(context, options, old, text)
     const oldEndMs = old.expires_at === undefined ? undefined : Date.parse(old.expires_at)
     const endsAtMs = Math.round(Math.min(context.nowMs() + overlap, oldEndMs ?? Number.POSITIVE_INFINITY))
-    const minted = await context.progress(
-      'minting',
-      mintClusterToken(context, options, {
-        scopes: old.scopes,
-        teams: old.teams.map(({ developer_id }) => developer_id),
-        note: options.note ?? old.note,
-        lifetimeMs: options.expires ?? (oldEndMs && oldEndMs - Date.parse(old.created_at)),
-        replaces: { id: old.id, firstId: old.first_id ?? old.id, endsAtMs },
-      }),
-    )
+    const { minted, grant } = await prepareClusterToken(context, options, {
+      scopes: old.scopes,
+      teams: old.teams.map(({ developer_id }) => developer_id),
+      note: options.note ?? old.note,
+      lifetimeMs: options.expires ?? (oldEndMs && oldEndMs - Date.parse(old.created_at)),
+      replaces: { id: old.id, firstId: old.first_id ?? old.id, endsAtMs },
+    })
     const token = team === undefined ? minted.token : formatTeamToken({ token: minted.token, ...team })
     const endsAt = new Date(endsAtMs).toISOString()
+    const json = { ...minted, token, has_key: team !== undefined, replaces: old.id, replaced_ends_at: endsAt }
+    const print = (): Promise<void> => context.secret({ json, quiet: [token], human: [token] })
+    // Without an overlap, nothing may end before the successor is saved. With one, the old token bridges a failure, and a token
+    // that the cluster then refuses must not get into the file of a watcher, which uses the last one.
+    const printsFirst = overlap === 0
+    if (printsFirst) {
+      await print()
+      context.changed(`printed the new token ${minted.id}`)
+      context.ifUnfinished(
+        `If \`rollcall token list --cluster\` shows ${minted.id}, it has replaced ${old.id}. If not, ${old.id} still works: delete the new token where you have saved it, and repeat the command.`,
+      )
+    } else {
+      const keyOption = team === undefined && options.key !== false && old.teams.length > 0 ? ' --no-key' : ''
+      context.ifUnfinished(
+        `Nobody has ${minted.id}, and ${old.id} works until ${endsAt}. Run \`rollcall token replace ${minted.id}${keyOption}\` with the same options, or repeat this command if the cluster has no such token.`,
+      )
+    }
+    const spread = await grant()
+    if (!printsFirst) await print()
+    requireDone(
+      context,
+      options,
+      { spread },
+      `Until then they refuse the new token. To end ${old.id} there sooner, send this command to one of them with --registry, and use the token that it prints.`,
+    )
     const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
-    context.result({
-      json: { ...minted, token, has_key: team !== undefined, replaces: old.id, replaced_ends_at: endsAt },
-      quiet: [token],
-      human: [token],
-      notes: [
-        `token ${minted.id} may ${old.scopes.join(', ')}${team ? ` with the key of ${team.team}` : ''}${until}; it is not shown again`,
-        `${old.id} ${overlap === 0 ? 'has ended' : `works until ${endsAt}; \`rollcall token revoke ${old.id}\` ends it sooner`}`,
-      ],
-    })
+    context.note(
+      `token ${minted.id} may ${old.scopes.join(', ')}${team ? ` with the key of ${team.team}` : ''}${until}; it is not shown again`,
+    )
+    context.note(
+      `${old.id} ${overlap === 0 ? 'has ended' : `works until ${endsAt}; \`rollcall token revoke ${old.id} --keep-instances\` ends it sooner`}`,
+    )
   }
 }
 

@@ -1,6 +1,8 @@
 import type { Command } from 'commander'
+import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll, subjectsOf } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 
 /** `rollcall unban`: lifts a ban. Entities that the ban removed must register again. */
@@ -9,13 +11,26 @@ export const unban = (command: Command) => {
     '<id...>',
     'complete ids, as `rollcall bans` lists them',
   )
-  return async (context: Context, texts: readonly string[], options: DataOptions): Promise<undefined> => {
+  withStrictOption(command)
+  return async (context: Context, texts: readonly string[], options: DataOptions & StrictOptions): Promise<number> => {
     const subjects = subjectsOf(texts)
-    await context.progress('unbanning', decideAll(context, options, { kind: 'unban', subjects }))
-    context.result({
+    await clusterKey(context, options)
+    const { bans, total } = (await context.client().read('/v1/cluster/bans')) as {
+      bans: { id: string }[]
+      total: number
+    }
+    // A node lists only its newest bans.
+    const free = total > bans.length ? [] : subjects.filter((id) => !bans.some((ban) => ban.id === id))
+    const spread = await decideAll(context, options, { kind: 'unban', subjects }, (ids) => `lifted any ban of ${ids}`)
+    return reportRestriction(context, options, {
+      spread,
+      unmatched:
+        free.length === 0
+          ? undefined
+          : { message: `${free.join(', ')} was not banned`, remedy: '`rollcall bans` lists the ids.' },
       json: { unbanned: subjects },
       quiet: subjects,
-      human: subjects.map((id) => `unbanned ${id}`),
+      human: subjects.map((id) => (free.includes(id) ? `${id} was not banned` : `unbanned ${id}`)),
     })
   }
 }

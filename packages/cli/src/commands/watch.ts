@@ -24,7 +24,7 @@ export const watch = (command: Command) => {
     const release = onStopSignal(() => stop.abort())
     const events = context.client().watch({
       ...options,
-      signal: stop.signal,
+      signal: AbortSignal.any([stop.signal, context.outputFailure]),
       onLoss: ({ error, retryInMs }) =>
         context.note(`event feed disconnected: ${error.message}; retrying in ${(retryInMs / 1000).toFixed(1)} s`),
     })

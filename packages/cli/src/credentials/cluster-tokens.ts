@@ -20,6 +20,7 @@ import {
   withoutTeamKey,
 } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
+import { warnOfUnconfirmed } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { adminClient, adminToken, givenToken } from './admin-token.ts'
@@ -45,7 +46,18 @@ interface Rights extends Pick<Grant, 'scopes' | 'note' | 'replaces'> {
   readonly lifetimeMs: number | undefined
 }
 
-export const mintClusterToken = async (context: Context, options: DataOptions, rights: Rights): Promise<Minted> => {
+export interface PreparedToken {
+  readonly minted: Minted
+  /** Makes the cluster accept the token. */
+  grant(): Promise<ConfirmationJson>
+}
+
+/** Changes nothing. */
+export const prepareClusterToken = async (
+  context: Context,
+  options: DataOptions,
+  rights: Rights,
+): Promise<PreparedToken> => {
   const { scopes, lifetimeMs, replaces } = rights
   const client = await keyHolder(context, options)
   const teams = [...new Set(await Promise.all(rights.teams.map((team) => teamOf(client, team))))]
@@ -53,18 +65,25 @@ export const mintClusterToken = async (context: Context, options: DataOptions, r
   const [nowMs, note] = [context.nowMs(), cutText(rights.note, LIMITS.tokenNoteCharsMax)]
   const expiresAtMs = lifetimeMs === undefined ? undefined : nowMs + lifetimeMs
   const grant = { scopes, teams, expiresAtMs, note, replaces, sha256: hashOfToken(token) }
-  await submitDecision(context, options, { kind: 'grant', subjects: [], grant, nowMs })
+  const id = tokenIdOf(grant.sha256)
   const expires_at = expiresAtMs === undefined ? undefined : new Date(expiresAtMs).toISOString()
+  const done = replaces ? `replaced the token ${replaces.id} by ${id}` : `created the token ${id}`
   return {
-    id: tokenIdOf(grant.sha256),
-    token,
-    scopes,
-    teams,
-    created_at: new Date(nowMs).toISOString(),
-    expires_at,
-    note,
+    minted: { id, token, scopes, teams, created_at: new Date(nowMs).toISOString(), expires_at, note },
+    grant: () => context.change(done, submitDecision(context, options, { kind: 'grant', subjects: [], grant, nowMs })),
   }
 }
+
+/** The caller prints it with `Context.secret`. If that fails, nothing is lost but a token that nobody has seen. */
+export const mintClusterToken = async (context: Context, options: DataOptions, rights: Rights): Promise<Minted> => {
+  const { minted, grant } = await prepareClusterToken(context, options, rights)
+  context.ifUnfinished(unprintedAdvice(minted.id))
+  warnOfUnconfirmed(context, await grant())
+  return minted
+}
+
+export const unprintedAdvice = (id: string): string =>
+  `Nobody has that token. Repeat the command for another one, and tidy up with \`rollcall token revoke ${id}\`.`
 
 export const listClusterTokens = async (context: Context, options: DataOptions): Promise<readonly JsonObject[]> => {
   const path = '/v1/cluster/tokens'
@@ -97,14 +116,28 @@ export interface Revocation {
   readonly spread: ConfirmationJson
   /** The token of the admin who has revoked it, or `itself`. Undefined for the cluster key. */
   readonly by?: string
+  /** Only if it has revoked itself, and the node can tell. */
+  readonly hasInstances?: boolean | undefined
 }
 
-/** @param text the id of the token, or the token itself, which then needs no other credential. */
+/**
+ * Also succeeds for a token that is revoked already, so that a repetition can finish the rest.
+ * @param text the id of the token, or the token itself, which then needs no other credential.
+ */
 export const revokeAnyhow = (context: Context, options: DataOptions, text: string): Promise<Revocation> => {
   const [id, isToken] = [clusterTokenId(text), text.startsWith(CLUSTER_TOKEN_PREFIX)]
+  const done = `revoked the token ${id}`
   const revoke = async (token: string): Promise<Revocation> => {
-    const { changed: _, ...spread } = await adminClient(context, token).revokeToken(id, token)
-    return { spread, by: token.startsWith(CLUSTER_TOKEN_PREFIX) && clusterTokenId(token) === id ? 'itself' : token }
+    const { has_instances: hasInstances, ...spread } = await context.change(
+      done,
+      adminClient(context, token).revokeToken(id, token),
+    )
+    const isOwn = token.startsWith(CLUSTER_TOKEN_PREFIX) && clusterTokenId(token) === id
+    return { spread, by: isOwn ? 'itself' : token, hasInstances }
+  }
+  const unlessRepeated = (error: unknown): ConfirmationJson => {
+    if (error instanceof RollcallError && error.details?.revoked === true) return error.details
+    throw error
   }
   const withToken = async (): Promise<Revocation> => {
     if (!isToken) return revoke(await adminToken(context, 'Revoking a token by its id'))
@@ -114,7 +147,9 @@ export const revokeAnyhow = (context: Context, options: DataOptions, text: strin
     return revoke(own.value).catch((error: unknown) => (isDenial(error) ? revoke(text) : Promise.reject(error)))
   }
   return withKeyOrToken(context, options, {
-    withKey: async () => ({ spread: await revokeClusterToken(context, options, id) }),
+    withKey: async () => ({
+      spread: await context.change(done, revokeClusterToken(context, options, id).catch(unlessRepeated)),
+    }),
     withToken,
     bringsToken: isToken,
   })

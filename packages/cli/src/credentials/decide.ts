@@ -8,6 +8,8 @@ import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { clusterKey, ForeignKeyError, withClusterKey } from './cluster-key.ts'
 
+const NAMED_MAX = 3
+
 export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
   texts.map((text) => {
     const subject = parseSubject(text)
@@ -19,20 +21,21 @@ export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
 /**
  * Signs and sends the decisions, split by the maximum number of subjects. Everything that the subjects signed up to
  * `issuedAtMs` becomes void. Returns how far all of them have spread.
+ * @param done says what the decision has done to its subjects, as for `Context.change`. It gets their ids, or their number.
  */
 export const decideAll = async (
   context: Context,
   options: DataOptions,
   what: { readonly kind: DecisionKind; readonly subjects: readonly Subject[]; readonly issuedAtMs?: number },
+  done: (subjects: string) => string,
 ): Promise<ConfirmationJson> => {
   const { kind, subjects, issuedAtMs: nowMs = context.nowMs() } = what
   let spread: ConfirmationJson = {}
-  for (let at = 0; at < subjects.length; at += LIMITS.decisionSubjectsMax)
-    spread = await submitDecision(context, options, {
-      kind,
-      subjects: subjects.slice(at, at + LIMITS.decisionSubjectsMax),
-      nowMs,
-    })
+  for (let at = 0; at < subjects.length; at += LIMITS.decisionSubjectsMax) {
+    const part = subjects.slice(at, at + LIMITS.decisionSubjectsMax)
+    const named = subjects.length <= NAMED_MAX ? part.join(', ') : `${part.length} ids from ${part[0]} on`
+    spread = await context.change(done(named), submitDecision(context, options, { kind, subjects: part, nowMs }))
+  }
   return spread
 }
 

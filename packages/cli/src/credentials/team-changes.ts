@@ -48,13 +48,11 @@ export const prepareTeam = async (
   const create = async (): Promise<void> => {
     // Comes first, so that nothing has changed if it is refused.
     if (isNew)
-      await submitDecision(context, options, {
-        kind: 'manage',
-        subjects: [],
-        team: { id, name },
-        nowMs: context.nowMs(),
-      })
-    if (holder === undefined) await claimName(context, signer, name)
+      await context.change(
+        `created the team ${name}`,
+        submitDecision(context, options, { kind: 'manage', subjects: [], team: { id, name }, nowMs: context.nowMs() }),
+      )
+    if (holder === undefined) await context.change(`claimed the name ${name}`, claimName(context, signer, name))
   }
   return { id, name, isNew, create }
 }
@@ -92,11 +90,13 @@ const TOKENS_AT_ONCE = 50
 export const removeTeam = async (
   context: Context,
   options: DataOptions,
-  id: DeveloperId,
+  { developer_id: id, name }: ListedTeam,
   tokens: readonly string[],
 ): Promise<ConfirmationJson> => {
+  const revoke = (token: string): Promise<unknown> =>
+    context.change(`revoked tokens of the team ${name}`, revokeClusterToken(context, options, token))
   // First the tokens, with which running programs would register again.
   for (let at = 0; at < tokens.length; at += TOKENS_AT_ONCE)
-    await Promise.all(tokens.slice(at, at + TOKENS_AT_ONCE).map((token) => revokeClusterToken(context, options, token)))
-  return decideAll(context, options, { kind: 'remove', subjects: [id] })
+    await Promise.all(tokens.slice(at, at + TOKENS_AT_ONCE).map(revoke))
+  return decideAll(context, options, { kind: 'remove', subjects: [id] }, () => `removed the team ${name}`)
 }

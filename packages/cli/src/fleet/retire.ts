@@ -10,7 +10,11 @@ export const retireWatcher = async (context: Context, given: string | true): Pro
   const { seed } = await context.key()
   const name = given === true ? await savedName(context) : watcherName(given, '--watcher')
   const { registry, teams } = watcherTokens(context)
-  const ids = await context.progress('deregistering', retire(registry, { seed, name }, teams))
+  const ids = await context.change(
+    `deregistered instances of the watcher ${name}`,
+    retire(registry, { seed, name }, teams),
+    (all) => all.length > 0,
+  )
   if (ids.length === 0) {
     const message = `no instance has the watcher ${name} and this key; without its key, use \`rollcall remove --watcher\``
     throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })

@@ -5,13 +5,22 @@ import { LOGIN_LIMITS } from '@rollcall/protocol'
 import { terminalLine } from '../output/terminal.ts'
 import { UsageError } from '../program/failure.ts'
 
-/** Returns one line, or nothing if the input ends first. @param isSecret a terminal does not show what is typed. */
+const LINE_BYTES_MAX = 1024 * 1024
+
+/** Returns one line, or nothing if the input ends first or has no end. @param isSecret a terminal does not show what is typed. */
 export const askLine = (question: string, isSecret: boolean): Promise<string> =>
   new Promise((resolve) => {
     const terminal = isSecret && process.stdin.isTTY === true
     const output = new Writable({ write: (_piece, _encoding, done) => done() })
     const lines = createInterface({ input: process.stdin, output, terminal })
     if (process.stdin.isTTY === true) process.stderr.write(terminalLine(question))
+    // readline would keep a line of any length.
+    let size = 0
+    const count = (piece: string | Buffer): void => {
+      size += piece.length
+      if (size > LINE_BYTES_MAX) lines.close()
+    }
+    process.stdin.on('data', count)
     lines.once('line', (line) => {
       resolve(line.trim())
       lines.close()
@@ -22,6 +31,7 @@ export const askLine = (question: string, isSecret: boolean): Promise<string> =>
       process.kill(process.pid, 'SIGINT')
     })
     lines.once('close', () => {
+      process.stdin.off('data', count)
       if (terminal) process.stderr.write('\n')
       resolve('')
     })

@@ -2,7 +2,7 @@
 import type { ConnectionJson } from '@rollcall/answers'
 import { errorSpec, type RollcallClient, RollcallError } from '@rollcall/client'
 import type { Context } from '../program/context.ts'
-import { CommandError, UsageError } from '../program/failure.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { askKey, askLine } from './ask.ts'
 import { browserCommand, openPage } from './browser.ts'
 
@@ -31,7 +31,9 @@ export const connectService = (context: Context, service: string, also = false):
     if (!shown.may_connect || shown.state === 'unknown')
       await client.addConnection({ service, instance: shown.instance })
     for (const line of consentLines(shown, caller)) context.note(line)
-    const done = await (shown.login === 'key' ? withKey(client, shown, kept) : withOAuth(context, client, shown, kept))
+    const done = await (shown.login === 'key'
+      ? withKey(context, client, shown, kept)
+      : withOAuth(context, client, shown, kept))
     context.result({
       json: done,
       quiet: [done.service],
@@ -62,13 +64,14 @@ const consentLines = ({ service, login, host, watcher, hint }: ConnectionJson, c
 }
 
 const withKey = async (
+  context: Context,
   client: RollcallClient,
   { service, instance }: ConnectionJson,
   kept: Kept,
 ): Promise<ConnectionJson> => {
   const key = await askKey()
   if (key === '') throw new UsageError('no key was entered; nothing was connected.')
-  return client.addConnection({ service, instance, key, ...kept })
+  return context.change(`connected ${service}`, client.addConnection({ service, instance, key, ...kept }))
 }
 
 /** The provider knows only the dashboard as a place to return to, and the browser does not have the token of this command. */
@@ -88,12 +91,15 @@ const withOAuth = async (
     const answer = new URLSearchParams(/\?([^#]*)/.exec(entered)?.[1])
     const problem = problemOfPaste(answer, new URL(url).searchParams)
     if (problem === undefined)
-      return client.finishConnection({
-        ...Object.fromEntries(
-          [...answer].filter(([name]) => /^(?:state|code|iss|error|error_description)$/.test(name)),
-        ),
-        ...kept,
-      })
+      return context.change(
+        `connected ${service}`,
+        client.finishConnection({
+          ...Object.fromEntries(
+            [...answer].filter(([name]) => /^(?:state|code|iss|error|error_description)$/.test(name)),
+          ),
+          ...kept,
+        }),
+      )
     if (entered === '' || pastes === PASTES_MAX || process.stdin.isTTY !== true)
       throw new UsageError(`${problem}; nothing was connected.`)
     context.printError(problem)
@@ -113,10 +119,17 @@ const problemOfPaste = (pasted: URLSearchParams, begun: URLSearchParams): string
 
 export const disconnectService = (context: Context, service: string): Promise<undefined> =>
   withClient(context, async (client) => {
-    const done = await client.endConnection(service)
-    context.result({ json: done, quiet: [done.service], human: [`${done.service} is not connected now`] })
-    if (done.unreachable.length > 0)
-      context.warn(
-        `${done.unreachable.join(', ')} did not answer, and may still hold a credential of yours; repeat this when it is back`,
-      )
+    const done = await context.change(
+      `disconnected ${service} at the watchers that answer`,
+      client.endConnection(service),
+    )
+    const isDone = done.unreachable.length === 0
+    context.result({ json: done, quiet: [done.service], human: isDone ? [`${done.service} is not connected now`] : [] })
+    if (!isDone)
+      throw new CommandError({
+        code: 'agent_offline',
+        exit: EXIT.unreachable,
+        message: `${done.unreachable.join(', ')} did not answer, and may still hold a credential of yours`,
+        remedy: 'Repeat this when it is back.',
+      })
   })

@@ -8,11 +8,17 @@ import { findPeople, type Person } from './find-people.ts'
 
 const NEW_LOGIN = 'the person can still start a new login; to prevent that, disable their account at the issuer'
 
+const NOBODY = {
+  message: 'no known login was ended',
+  remedy:
+    'Check the id of the person at the issuer. If it is right, nothing more is needed, and --no-strict accepts it.',
+}
+
 /** @param subject `ISSUER#SUB` or `ISSUER#NAME` */
 export const endLogins = async (context: Context, subject: string, options: StrictOptions): Promise<number> => {
   const token = await adminToken(context, 'Ending logins')
   const end = (one: string): Promise<RuleOutcomeJson> =>
-    context.progress('revoking', adminClient(context, token).endLogins(one, token))
+    context.change(`ended any logins of ${one}`, adminClient(context, token).endLogins(one, token))
   // It may be the subject of somebody who is in no log, and must not wait for the search.
   const literal = await end(subject)
   const { people, doubts } = await context.progress('looking for the person', findPeople(context, subject, token))
@@ -20,11 +26,11 @@ export const endLogins = async (context: Context, subject: string, options: Stri
   const meant = person?.subject ?? subject
   const answer = meant === subject ? literal : await end(meant)
   const ended = [...new Set([subject, meant])]
-  if (context.quiet && person === undefined) context.warn('no known login was ended')
+  if (context.quiet && person === undefined && options.strict === false) context.warn('no known login was ended')
   for (const doubt of doubts) context.warn(doubt)
   return reportRestriction(context, options, {
     spread: answer,
-    unmatched: person ? undefined : 'no known login was ended',
+    unmatched: person ? undefined : NOBODY,
     json: { subject, revoked: true, ...answer, matched: person !== undefined, ended, people, doubts },
     quiet: [subject],
     human: person ? [`the existing logins of ${personText(person)} are refused`] : unmatchedLines(subject, people),

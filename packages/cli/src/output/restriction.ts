@@ -1,45 +1,78 @@
-/** Reports a command that takes access away. If it has matched nothing, or could still be lost, the first line says so. */
+/** Reports a change of who has access. It is done only if it has matched something, and a majority of the full nodes has it. */
 import type { ConfirmationJson } from '@rollcall/answers'
 import type { Command } from 'commander'
 import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 
 export interface StrictOptions {
-  readonly strict?: true
+  /** False with --no-strict. */
+  readonly strict?: boolean
+}
+
+/** Why a change has matched nothing. */
+export interface Unmatched {
+  readonly message: string
+  readonly remedy: string
+  /** The node could not tell. */
+  readonly isUnsure?: true
 }
 
 export interface Restriction extends Views {
   readonly json: object
   readonly spread: ConfirmationJson
-  /** Present if it has matched nothing, and says why. */
-  readonly unmatched?: string | undefined
+  readonly unmatched?: Unmatched | undefined
 }
 
 export const withStrictOption = (command: Command): Command =>
-  command.option('--strict', 'fail unless it matches something, and a majority of the full nodes has the change')
+  command
+    .option('--strict', 'the default: fail if it matches nothing, or if no majority of the full nodes confirms it')
+    .option('--no-strict', 'exit with 0 in those cases too; the change is made either way')
+
+/** An answer without these numbers belongs to no change, or comes from a node that does not count them. */
+const hasMajority = ({ stored = 1, full_nodes: all = 1 }: ConfirmationJson): boolean => 2 * stored > all
 
 /** Returns the line that must come before any word of success, if there is one. */
-export const riskOfLoss = ({ stored, full_nodes: all = 1 }: ConfirmationJson): readonly string[] =>
-  stored === 1 && all > 1 ? [`only one of ${all} full nodes has this change, so it can be lost with that node`] : []
+export const riskOfLoss = (spread: ConfirmationJson): readonly string[] => {
+  const { stored, full_nodes: all } = spread
+  if (hasMajority(spread)) return []
+  return [
+    stored === 1
+      ? `only one of ${all} full nodes has this change, so it can be lost with that node`
+      : `only ${stored} of ${all} full nodes have this change, so it can be lost with those nodes`,
+  ]
+}
 
 export const warnOfUnconfirmed = (context: Context, { unconfirmed = [] }: ConfirmationJson): void => {
   if (unconfirmed.length > 0)
-    context.warn(
-      `${unconfirmed.join(', ')} did not confirm the change, and may go by the earlier rules until reconnected`,
-    )
+    context.warn(`${unconfirmed.join(', ')} did not confirm the change, and may act without it until reconnected`)
 }
 
-/** The change itself stays. @throws CommandError with --strict, unless it is safe. */
-export const requireSafe = (
-  { strict }: StrictOptions,
-  { stored = 0, full_nodes: all = 1 }: ConfirmationJson,
-  unmatched?: string,
+const AT_THE_OTHERS = 'To have it there sooner, send the command to one of them with --registry.'
+
+/**
+ * The change itself stays. @param atTheOthers how to make the change on the other side of a partition.
+ * @throws CommandError unless it is done, or the user has passed --no-strict.
+ */
+export const requireDone = (
+  context: Context,
+  { strict = true }: StrictOptions,
+  { spread, unmatched }: Pick<Restriction, 'spread' | 'unmatched'>,
+  atTheOthers: string = AT_THE_OTHERS,
 ): void => {
-  if (!strict) return
-  if (unmatched !== undefined) throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message: unmatched })
-  if (2 * stored > all) return
-  const message = `the change is made, but only ${stored} of ${all} full nodes confirmed it; keep this node until the others are back, or send them the command with --registry`
-  throw new CommandError({ code: 'unconfirmed', exit: EXIT.unreachable, message })
+  if (!strict) return warnOfUnconfirmed(context, spread)
+  if (unmatched !== undefined && !unmatched.isUnsure)
+    throw new CommandError({ code: 'not_found', exit: EXIT.notFound, ...unmatched })
+  if (hasMajority(spread)) {
+    if (unmatched === undefined) return warnOfUnconfirmed(context, spread)
+    throw new CommandError({ code: 'unconfirmed', exit: EXIT.unreachable, ...unmatched })
+  }
+  const { stored, full_nodes: all, unconfirmed = [] } = spread
+  throw new CommandError({
+    code: 'unconfirmed',
+    exit: EXIT.unreachable,
+    message: `only ${stored} of ${all} full nodes confirmed it, and ${unconfirmed.join(', ') || 'the others'} may act without it`,
+    remedy: `Keep this node running until they are back, when they fetch it. ${atTheOthers}`,
+  })
 }
 
 export const spreadJson = ({ unconfirmed, stored, full_nodes }: ConfirmationJson): object => ({
@@ -48,18 +81,14 @@ export const spreadJson = ({ unconfirmed, stored, full_nodes }: ConfirmationJson
   full_nodes,
 })
 
-/** Returns the exit code of a success. @throws CommandError like `requireSafe`. */
+/** Returns the exit code of a success. @throws CommandError like `requireDone`. */
 export const reportRestriction = (
   context: Context,
   options: StrictOptions,
-  { spread, unmatched, ...views }: Restriction,
+  { spread, unmatched, json, quiet, human, notes = [] }: Restriction,
 ): number => {
-  context.result({
-    ...views,
-    json: { ...spreadJson(spread), ...views.json },
-    human: [...riskOfLoss(spread), ...views.human],
-  })
-  warnOfUnconfirmed(context, spread)
-  requireSafe(options, spread, unmatched)
+  context.result({ json: { ...spreadJson(spread), ...json }, quiet, human: [...riskOfLoss(spread), ...human] })
+  requireDone(context, options, { spread, unmatched })
+  for (const note of notes) context.note(note)
   return EXIT.ok
 }

@@ -10,7 +10,7 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type Application, prepare, spreadSoFar } from './carry-out.ts'
 import { planFor } from './plan.ts'
-import { readCluster } from './present.ts'
+import { readCluster, silentFullNodes } from './present.ts'
 import { readPolicyFile } from './read-file.ts'
 
 export type ApplyOptions = Application['options'] & ConfirmOptions & StrictOptions & { readonly check?: true }
@@ -41,7 +41,21 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
   if (options.check) {
     const notes =
       cluster.policy.applied.length === 0 ? ['no policy is applied yet, so each node follows its own settings'] : []
-    context.result({ json, quiet: [], human: [verdict], notes })
+    const silent = drift.length === 0 ? await silentFullNodes(cluster) : []
+    const doubt = `this node matches the file, but ${silent.join(', ')} did not confirm that, and may have another policy`
+    context.result({
+      json: { ...json, unconfirmed: silent },
+      quiet: [],
+      human: [silent.length > 0 ? doubt : verdict],
+      notes,
+    })
+    if (silent.length > 0 && options.strict !== false)
+      throw new CommandError({
+        code: 'unconfirmed',
+        exit: EXIT.unreachable,
+        message: doubt,
+        remedy: 'Repeat the check when `rollcall status` succeeds.',
+      })
     return drift.length === 0 ? EXIT.ok : EXIT.failed
   }
   if (changes.length === 0 && !plan.signsSettings && !plan.changesRules)
@@ -57,7 +71,10 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
     const now = await planFor(file, await readCluster(context, options, true), options.prune === true)
     return isDeepStrictEqual(now.differences, differences)
   })
-  const spread = await context.progress('applying', carryOut())
+  context.ifUnfinished(
+    'The file may be applied only in part. Repeat the command, which makes the changes that are missing.',
+  )
+  const spread = await carryOut()
   const [made, left] = [counted(changes.length, 'change'), drift.length - changes.length]
   const human = [
     left === 0

@@ -45,23 +45,27 @@ export const prepare = async (context: Context, application: Application): Promi
     )
   const signSettings = async (): Promise<void> => {
     const content = { replaces: policy.applied.map(({ id }) => id), text: formatPolicySettings(file.settings) }
-    await submitDecision(context, options, { kind: 'policy', subjects: [], policy: content, nowMs: context.nowMs() })
+    const decision = { kind: 'policy', subjects: [], policy: content, nowMs: context.nowMs() } as const
+    await context.change('applied the settings', submitDecision(context, options, decision))
   }
+  const requireApproval = (isRequired: boolean): Promise<ConfirmationJson> =>
+    context.change(`turned approval ${isRequired ? 'on' : 'off'}`, client.requireApproval(isRequired))
   return async () => {
     // What only restricts comes first. Settings that let new people in come last, so that they never meet the earlier rules.
-    if (plan.needsApproval === true) await client.requireApproval(true)
-    await applyRules(application, false)
+    if (plan.needsApproval === true) await requireApproval(true)
+    await applyRules(context, application, false)
     if (plan.signsSettings && !plan.widensSettings) await signSettings()
-    for (const { developer_id: id } of plan.removedTeams)
-      await removeTeam(context, options, id, await tokensOfTeam(context, options, id))
+    for (const team of plan.removedTeams)
+      await removeTeam(context, options, team, await tokensOfTeam(context, options, team.developer_id))
     const ofRules = await applyRules(
+      context,
       application,
       plan.differences.some(({ widens }) => widens),
     )
     if (ofRules.held_back) throw changedMeanwhile()
     if (plan.widensSettings) await signSettings()
     await inGroups(teams, (team) => team.create())
-    const last = plan.needsApproval === false ? await client.requireApproval(false) : ofRules
+    const last = plan.needsApproval === false ? await requireApproval(false) : ofRules
     return bothOf(last, await client.read('/v1/cluster/policy'))
   }
 }
@@ -74,21 +78,21 @@ const changedMeanwhile = (): CommandError =>
   new CommandError({
     code: 'conflict',
     exit: EXIT.rejected,
-    message: 'somebody else has changed the rules meanwhile, so the file is applied only in part; repeat the command',
+    message: 'somebody else has changed the rules meanwhile',
+    remedy: 'The file is applied only in part; repeat the command.',
   })
 
 const applyRules = async (
-  { file: { teams, services }, cluster, plan, options }: Application,
+  context: Context,
+  { cluster, plan }: Application,
   mayWiden: boolean,
 ): Promise<RulesAppliedJson> => {
   // Each request completes at least one service.
-  for (let left = services.length + plan.differences.length; left >= 0; left--) {
-    const answer = await cluster.client.applyRules({
-      teams,
-      services,
-      prune: options.prune === true,
-      may_widen: mayWiden,
-    })
+  for (let left = plan.wantedRules.services.length + plan.differences.length; left >= 0; left--) {
+    const request = cluster.client.applyRules({ ...plan.wantedRules, may_widen: mayWiden })
+    const answer = await (plan.changesRules
+      ? context.change('changed rules', request, ({ differences }) => differences.length > 0)
+      : request)
     if (!answer.has_more) return answer
   }
   throw changedMeanwhile()

@@ -1,6 +1,6 @@
 /** Finds all differences between a policy file and a cluster. It changes nothing. */
 
-import type { PolicyDifferenceJson, RulesAppliedJson } from '@rollcall/answers'
+import type { PolicyDifferenceJson, RulesAppliedJson, WantedRulesJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import { policyContradictions } from '@rollcall/node/config'
 import { besidePolicy, type PolicySettings, parseDeveloperId, policyChanges } from '@rollcall/protocol'
@@ -17,6 +17,7 @@ export interface PolicyPlan {
   readonly widensSettings: boolean
   /** Also true without a difference, if a team could set a rule again that it has removed. */
   readonly changesRules: boolean
+  readonly wantedRules: WantedRulesJson
   readonly newTeams: readonly string[]
   readonly removedTeams: readonly ListedTeam[]
   /** Undefined if it stays as it is. */
@@ -31,14 +32,18 @@ export const planFor = async (file: PolicyFile, cluster: PresentCluster, prune: 
     policy.nodes.flatMap((node) => node.keys_in_files),
   )
   if (contradictions.length > 0) throw file.errorFor(contradictions)
-  const [ofSettings, rules] = [settingDifferences(sources, file.settings), await ruleDifferences(file, cluster, prune)]
+  const extraTeams = teams.filter(({ name }) => !file.teams.includes(name))
+  // A team that has left the file stays without --prune, but the rights that the file gave to its services end.
+  const staying = prune ? [] : extraTeams.map(({ name }) => name)
+  const wantedRules = { teams: [...file.teams, ...staying], services: file.services, prune }
+  const ofSettings = settingDifferences(sources, file.settings)
+  const rules = await ruleDifferences(file, cluster, wantedRules)
   // An interruption can leave a team that has not claimed its name. One that is in use has lost it in another way.
   const nameless = teams.filter(({ holds_name, tokens, entities }) => !holds_name && tokens + entities > 0)
   const existing = new Set(teams.flatMap((team) => (team.holds_name || nameless.includes(team) ? team.name : [])))
   const newTeams = file.teams.filter((name) => !existing.has(name))
   const getsMembers = (name: string): boolean =>
     file.settings.access.grants.some((grant) => grant.teamsClaim !== '' || grant.teams.includes(name))
-  const extraTeams = teams.filter(({ name }) => !file.teams.includes(name))
   return {
     differences: [
       ...ofSettings,
@@ -68,6 +73,7 @@ export const planFor = async (file: PolicyFile, cluster: PresentCluster, prune: 
     signsSettings: ofSettings.length > 0 || policy.applied.length !== 1,
     widensSettings: ofSettings.some(({ widens }) => widens),
     changesRules: rules.has_more,
+    wantedRules,
     newTeams,
     removedTeams: prune ? extraTeams : [],
     needsApproval: file.needsApproval === cluster.rules.approval_required ? undefined : file.needsApproval,
@@ -95,11 +101,11 @@ const settingDifferences = (
 }
 
 const ruleDifferences = (
-  { teams, services, errorFor }: PolicyFile,
+  { errorFor }: PolicyFile,
   { client }: PresentCluster,
-  prune: boolean,
+  wanted: WantedRulesJson,
 ): Promise<RulesAppliedJson> =>
-  client.applyRules({ teams, services, prune, check: true }).catch((error: unknown) => {
+  client.applyRules({ ...wanted, check: true }).catch((error: unknown) => {
     if (!(error instanceof RollcallError) || typeof error.details?.service !== 'string') throw error
     throw errorFor([{ path: ['services', error.details.service], text: error.message }])
   })

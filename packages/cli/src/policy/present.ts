@@ -60,6 +60,18 @@ export const readCluster = async (
   }
 }
 
+/**
+ * Returns the names of the full nodes that may have another policy or other rules. The last status of a node that is cut off can
+ * look like a confirmation, so it must also have answered now.
+ */
+export const silentFullNodes = async ({ client, policy }: PresentCluster): Promise<readonly string[]> => {
+  const { nodes, missing } = await client.cluster()
+  const silent = policy.nodes.flatMap(({ name, settings }) => (settings === undefined ? name : []))
+  const edges = nodes.flatMap(({ name, mode }) => (mode === 'edge' ? name : []))
+  const unlisted = missing.filter((id) => !nodes.some(({ node_id }) => node_id === id))
+  return [...new Set([...silent, ...(policy.unconfirmed ?? []), ...unlisted])].filter((name) => !edges.includes(name))
+}
+
 const operatorClient = async (context: Context, options: DataOptions, prefersKey: boolean): Promise<RollcallClient> => {
   const isNamed = (options.data ?? options.config) !== undefined
   const hasToken = context.hasTokenOrLogin || Boolean(context.environment.ROLLCALL_ADMIN_TOKEN)

@@ -1,6 +1,5 @@
 /** Reads the file of `rollcall cluster apply`. Each error names its line. */
-import { buffer } from 'node:stream/consumers'
-import { readInputFile } from '@rollcall/identity/node'
+import { readInputFile, readInputStream } from '@rollcall/identity/node'
 import { type FileProblem, fileProblem, parseTomlFile } from '@rollcall/node/config'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -18,7 +17,7 @@ const SHOWN_MAX = 10
 export const readPolicyFile = async (context: Context, given: string): Promise<PolicyFile> => {
   const name = given === '-' ? 'standard input' : context.path(given, 'the policy file')
   const { text, document } = await parsed(name, given === '-')
-  // A pipe whose first command has failed must not open the cluster.
+  // A pipe whose first command has failed must not end every right.
   if (Object.keys(document).length === 0)
     throw new UsageError(`${name} has no policy; \`rollcall cluster export\` writes the present one`)
   const errorFor = (problems: readonly FileProblem[]): UsageError => {
@@ -38,7 +37,7 @@ const parsed = async (
   isInput: boolean,
 ): Promise<{ readonly text: string; readonly document: object }> => {
   try {
-    const bytes = isInput ? await buffer(process.stdin) : readInputFile(name)
+    const bytes = isInput ? await readInputStream(process.stdin, name) : readInputFile(name)
     return parseTomlFile(bytes, name)
   } catch (error) {
     throw new UsageError(fileProblem(name, error, 'policy file'))

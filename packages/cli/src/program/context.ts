@@ -20,7 +20,8 @@ import { type Style, styleFor } from '../output/style.ts'
 import { terminalJson, terminalLine, withoutPasswords } from '../output/terminal.ts'
 import { provingFetch } from '../remote/proving-fetch.ts'
 import { type ChosenRegistries, chooseRegistries, type RegistryOptions, tokenInUrls } from '../remote/registry.ts'
-import { LocalError, UsageError } from './failure.ts'
+import { Changes } from './changes.ts'
+import { LocalError, OutputError, UsageError } from './failure.ts'
 
 /** Global options. */
 export interface CommonOptions extends RegistryOptions {
@@ -34,7 +35,11 @@ export interface CommonOptions extends RegistryOptions {
 export interface Stream {
   readonly isTTY?: boolean
   /** Height of the terminal. */
-  readonly rows?: number
+  readonly rows?: number | undefined
+  /** Aborts with the error of the first write that fails. */
+  readonly failure?: AbortSignal
+  /** Resolves when all writes so far have succeeded or failed. */
+  flushed?(): Promise<void>
   /** Returns false if the reader is behind or gone. Unlike the event `drain`, `done` follows in both cases. */
   write(text: string | Uint8Array, done?: () => void): unknown
 }
@@ -46,6 +51,8 @@ export interface Streams {
   readonly environment: Environment
   /** Data directory of the node that the environment names. Default: `./data`. */
   readonly nodeData?: string | undefined
+  /** All contexts of one command share them. */
+  readonly changes?: Changes
 }
 
 /** The same result for programs (--json), for scripts (--quiet) and for humans. */
@@ -57,11 +64,14 @@ export interface Views {
   readonly notes?: readonly string[]
 }
 
+const NEVER = new AbortController().signal
+
 export class Context {
   readonly json: boolean
   readonly quiet: boolean
   readonly style: Style
   readonly environment: Environment
+  readonly #changes: Changes
   readonly #options: CommonOptions
   readonly #io: Streams
   readonly #stdout: Stream
@@ -73,7 +83,8 @@ export class Context {
 
   constructor(options: CommonOptions, io: Streams) {
     this.#options = options
-    this.#io = io
+    this.#changes = io.changes ?? new Changes()
+    this.#io = { ...io, changes: this.#changes }
     this.#stdout = io.stdout
     this.#stderr = io.stderr
     this.environment = io.environment
@@ -274,6 +285,39 @@ export class Context {
     if (this.json) this.jsonLine(json, this.#stdout.isTTY === true ? 2 : 0)
     else for (const line of this.quiet ? quiet : human) this.line(line)
     for (const note of notes) this.note(note)
+  }
+
+  /** Like `result`, for a secret that nobody can get in another way. @throws OutputError also if the reader has gone. */
+  async secret({ notes = [], ...views }: Views): Promise<void> {
+    this.result(views)
+    await this.#stdout.flushed?.()
+    if (this.outputFailure.aborted) throw new OutputError(this.outputFailure.reason, { isSecret: true })
+    for (const note of notes) this.note(note)
+  }
+
+  /** Aborts when standard output takes no more. A command that would never end by itself must end then. */
+  get outputFailure(): AbortSignal {
+    return this.#stdout.failure ?? NEVER
+  }
+
+  /**
+   * Waits for one request that changes something. A later failure of the command then begins with `what`, and that of the request
+   * with `may have` and `what`, unless it has surely changed nothing.
+   * @param what such as `revoked the token 4f0c9a1e77b2`.
+   * @param hasChanged for a request that can succeed without changing anything.
+   */
+  change<T>(what: string, request: Promise<T>, hasChanged?: (answer: T) => boolean): Promise<T> {
+    return this.progress('changing', this.#changes.follow(what, request, hasChanged))
+  }
+
+  /** Like `change`, for one that is made already. */
+  changed(what: string): void {
+    this.#changes.note(what)
+  }
+
+  /** Says how to go on if the command fails after a change, where repeating it is not enough. */
+  ifUnfinished(advice: string): void {
+    this.#changes.advice = advice
   }
 
   /** True if `draw` can replace earlier output: on a terminal, with text for humans. */

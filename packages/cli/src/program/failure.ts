@@ -4,6 +4,7 @@ import { ERRORS, type ErrorCode, type Failure, type JsonObject } from '@rollcall
 import { UsageError } from '@rollcall/watcher/input'
 import { CommanderError } from 'commander'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
+import type { ChangesSoFar } from './changes.ts'
 
 export const EXIT = { ok: 0, failed: 1, usage: 2, notFound: 3, rejected: 4, unreachable: 5 } as const
 
@@ -27,6 +28,8 @@ export class CommandError extends Error {
   /** Printed with --json. */
   readonly details: JsonObject | undefined
   readonly requestId: string | undefined
+  /** How to go on. It comes before the advice of the command for its changes. */
+  readonly remedy: string | undefined
 
   constructor(init: {
     readonly code: string
@@ -34,6 +37,7 @@ export class CommandError extends Error {
     readonly message: string
     readonly details?: JsonObject
     readonly requestId?: string | undefined
+    readonly remedy?: string | undefined
     readonly cause?: unknown
   }) {
     super(init.message, { cause: init.cause })
@@ -42,6 +46,20 @@ export class CommandError extends Error {
     this.exit = init.exit
     this.details = init.details
     this.requestId = init.requestId
+    this.remedy = init.remedy
+  }
+}
+
+/** Standard output takes no more. */
+export class OutputError extends CommandError {
+  /** The reader has closed the pipe early, as in `rollcall search | head`, and nothing that matters is lost. */
+  readonly isHarmless: boolean
+
+  constructor(cause: NodeJS.ErrnoException, how: { readonly isSecret?: boolean; readonly remedy?: string } = {}) {
+    const message = `cannot write ${how.isSecret ? 'the secret ' : ''}to standard output: ${cause.message}`
+    super({ code: 'output_failed', exit: EXIT.failed, message, remedy: how.remedy, cause })
+    this.name = 'OutputError'
+    this.isHarmless = cause.code === 'EPIPE' && how.isSecret !== true
   }
 }
 
@@ -74,6 +92,9 @@ export interface Report {
   readonly registry?: string
   /** Entities that an ambiguous argument may mean. */
   readonly candidates?: readonly Candidate[]
+  /** What the command had changed when it failed. */
+  readonly changed?: readonly string[]
+  readonly may_have_changed?: readonly string[]
 }
 
 const UPGRADE = 'If the node is of an earlier release than this command, upgrade it.'
@@ -106,10 +127,32 @@ const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): strin
 export const reportOf = (
   error: unknown,
   loginRemedy?: string,
+  changes?: ChangesSoFar,
 ): Report | { readonly exit: number; readonly isPrinted: true } => {
-  if (error instanceof CommanderError) {
-    return { exit: error.exitCode === 0 ? EXIT.ok : EXIT.usage, isPrinted: true }
+  if (error instanceof CommanderError) return { exit: error.exitCode === 0 ? EXIT.ok : EXIT.usage, isPrinted: true }
+  if (error instanceof OutputError && error.isHarmless) return { exit: EXIT.ok, isPrinted: true }
+  const report = reportOfCause(error, loginRemedy)
+  if (changes === undefined) return report
+  const { made, unsure, advice } = changes
+  const deeds = [made.length > 0 && listed(made), unsure.length > 0 && `may have ${listed(unsure)}`].filter(Boolean)
+  // The usual advice for a node that does not answer takes for granted that nothing has happened.
+  const isPassing = error instanceof RollcallError && error.retryable
+  const own = error instanceof CommandError ? error.remedy : undefined
+  return {
+    ...report,
+    message: `${deeds.join(', and ')}, but did not finish: ${report.message}`,
+    remedy: own ?? [!isPassing && report.remedy, advice].filter(Boolean).join(' '),
+    changed: made,
+    may_have_changed: unsure,
   }
+}
+
+const LISTED_MAX = 8
+
+const listed = (texts: readonly string[]): string =>
+  texts.slice(0, LISTED_MAX).join(', ') + (texts.length > LISTED_MAX ? ` and ${texts.length - LISTED_MAX} more` : '')
+
+const reportOfCause = (error: unknown, loginRemedy: string | undefined): Report => {
   if (error instanceof UsageError) return { exit: EXIT.usage, error: 'usage', message: error.message }
   if (error instanceof AmbiguousError) {
     return { exit: EXIT.usage, error: 'ambiguous', message: error.message, candidates: error.candidates }
@@ -121,6 +164,7 @@ export const reportOf = (
       error: error.code,
       message: error.message,
       details: error.details,
+      ...(error.remedy && { remedy: error.remedy }),
       ...(error.requestId && { request_id: error.requestId }),
     }
   if (error instanceof RollcallError) {
@@ -143,7 +187,7 @@ export const reportText = (report: Report): string => {
     ...(report.registry === undefined || report.message.includes(report.registry) ? [] : [report.registry]),
   ].join(' at ')
   const parts = [sentence(report.message), report.remedy, where === '' ? undefined : `(${where})`]
-  return `rollcall: ${report.error}: ${parts.filter((part) => part !== undefined).join(' ')}`
+  return `rollcall: ${report.error}: ${parts.filter(Boolean).join(' ')}`
 }
 
 /** Lists the candidates of an ambiguous argument, one per line. */

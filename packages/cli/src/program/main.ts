@@ -1,10 +1,14 @@
+import { constants } from 'node:os'
 import { RollcallError } from '@rollcall/client'
 import { nodeStart } from '../commands/node-start.ts'
 import { namedDataFolder } from '../local/data-folder.ts'
+import { CheckedOutput } from '../output/checked-output.ts'
 import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
+import { Changes } from './changes.ts'
 import { Context, type Streams } from './context.ts'
-import { candidateLines, reportOf, reportText } from './failure.ts'
+import { CommandError, candidateLines, OutputError, reportOf, reportText } from './failure.ts'
 import { type Commands, makeProgram } from './program.ts'
+import { onStopSignal } from './signals.ts'
 
 const LINGER_MS = 300
 
@@ -20,18 +24,14 @@ export const main = async (args: readonly string[]): Promise<number> => {
   const { stdout, stderr, env: environment } = process
   const names = Object.values(await commandsFor(args)).flatMap(Object.keys)
   const name = args.find((arg) => names.includes(arg))
-  stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // Others depend on these, and their output is only a log. No supervisor would restart one that exits with 0.
-    if (name === 'run' || (name === 'node' && args.includes('start'))) return
-    // The end of its input follows. It must still end its session, and may be saving the only refresh token that works.
-    if (name === 'mcp') return
-    // The reader may close the pipe early, as in `rollcall search | head`.
-    if (error.code === 'EPIPE') process.exit(0)
-    throw error
-  })
+  // The output of `run` and of a node is only a log, and no supervisor would restart one that exits with 0. `mcp` must still end its
+  // session when its editor has gone, and may be saving the only refresh token that works.
+  const outlivesOutput = name === 'run' || name === 'mcp' || (name === 'node' && args.includes('start'))
+  const output = outlivesOutput ? undefined : new CheckedOutput(stdout)
   // A closed terminal must not end `run` before its goodbye.
-  stderr.on('error', () => undefined)
-  const exit = await runCommand(args, { stdout, stderr, environment })
+  for (const stream of [stdout, stderr]) stream.on('error', () => undefined)
+  if (name === 'dev') output?.failure.addEventListener('abort', () => process.emit('SIGTERM', 'SIGTERM'))
+  const exit = await runCommand(args, { stdout: output ?? stdout, stderr, environment }, onStopSignal)
   // An aborted connect to a registry that drops packets would keep the wrapper alive for seconds.
   if (name === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
   return exit
@@ -40,16 +40,28 @@ export const main = async (args: readonly string[]): Promise<number> => {
 /**
  * Runs one command. Resolves with the exit code: 0 ok, 1 failed, 2 usage, 3 not found, 4 rejected, 5 unreachable. `run`
  * with a wrapped command resolves with the exit code of that command.
+ * @param onStop lets a command that is stopped say what it has changed, and end the process.
  */
-export const runCommand = async (args: readonly string[], streams: Streams): Promise<number> => {
+export const runCommand = async (
+  args: readonly string[],
+  streams: Streams,
+  onStop?: typeof onStopSignal,
+): Promise<number> => {
   const { stdout, stderr } = streams
   let exit = 0
   let context: Context | undefined
+  let releaseSignals: (() => void) | undefined
+  const changes = new Changes(() => {
+    releaseSignals = onStop?.((signal) => {
+      const message = `it was stopped by ${signal}`
+      process.exit(fail(new CommandError({ code: 'canceled', exit: 128 + constants.signals[signal], message })))
+    })
+  })
   const nodeData = await namedDataFolder(streams.environment)
   const program = makeProgram(
     await commandsFor(args),
     (options) => {
-      context = new Context(options, { ...streams, nodeData })
+      context = new Context(options, { ...streams, nodeData, changes })
       return context
     },
     (code) => {
@@ -58,11 +70,9 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
     { writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(terminalText(withoutPasswords(text))) },
     { hasVersionValue: hasVersionValue(args) },
   )
-  try {
-    await program.parseAsync(withoutCarriageReturns(args), { from: 'user' })
-    return exit
-  } catch (error) {
-    const report = reportOf(error, error instanceof RollcallError ? context?.loginRemedy : undefined)
+  /** Reports the failure, and returns the exit code. */
+  const fail = (error: unknown): number => {
+    const report = reportOf(error, error instanceof RollcallError ? context?.loginRemedy : undefined, changes.soFar)
     if (!('isPrinted' in report)) {
       const asJson = program.opts<{ json?: boolean }>().json === true
       const lines = asJson ? [jsonReport(report)] : [reportText(report), ...candidateLines(report)].map(terminalLine)
@@ -70,6 +80,21 @@ export const runCommand = async (args: readonly string[], streams: Streams): Pro
     }
     return report.exit
   }
+  try {
+    await program.parseAsync(withoutCarriageReturns(args), { from: 'user' })
+  } catch (error) {
+    exit = fail(error)
+    // Help ends in this way too.
+    if (exit !== 0) return exit
+  } finally {
+    releaseSignals?.()
+  }
+  await stdout.flushed?.()
+  if (!stdout.failure?.aborted) return exit
+  const remedy = exit === 0 && changes.soFar ? 'Only the output is lost, and all else is done.' : ''
+  const outputExit = fail(new OutputError(stdout.failure.reason, { remedy }))
+  // The verdict of a check holds even if nobody reads its reasons.
+  return exit || outputExit
 }
 
 /**

@@ -34,6 +34,7 @@ export const printAnswer = async (context: Context, { watch }: WatchOptions, fet
 const watchAnswer = async (context: Context, fetch: Fetch): Promise<number> => {
   const stop = new AbortController()
   const release = onStopSignal(() => stop.abort())
+  context.outputFailure.addEventListener('abort', () => stop.abort(), { signal: stop.signal })
   const stopped = new Promise<undefined>((resolve) => {
     stop.signal.addEventListener('abort', () => resolve(undefined))
   })

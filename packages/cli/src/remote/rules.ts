@@ -21,6 +21,10 @@ export const rulesOf = async (client: RollcallClient, service: string): Promise<
   }
 }
 
+const ADDING: readonly string[] = ['disable', 'allow', 'add_watchers']
+const IN_ADVANCE =
+  'If the name is mistyped, take this rule back, and set the right one. To set a rule in advance, pass --no-strict.'
+
 /** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
 export const changeRules = async (
   context: Context,
@@ -32,7 +36,11 @@ export const changeRules = async (
   const client = adminClient(context, token)
   if (change.action === 'disable' && canAsk(context) && !options.yes)
     await askIfUnmatched(context, token, change.target)
-  const answer = await context.progress('changing', client.changeRules(change, token))
+  const answer = await context.change(
+    `changed the rules of ${change.target}`,
+    client.changeRules(change, token),
+    ({ changed }) => changed,
+  )
   const [lines, unmatched] = [facts(ruleFacts(answer)), whyWithoutEffect(change, answer)]
   // An allow in advance is true as it stands, and the node has warned of its name.
   const first =
@@ -43,7 +51,10 @@ export const changeRules = async (
     quiet: [change.target],
     human,
     spread: answer.changed ? answer : {},
-    unmatched,
+    unmatched:
+      unmatched === undefined
+        ? undefined
+        : { message: unmatched, remedy: ADDING.includes(change.action) ? IN_ADVANCE : '' },
   })
   if (change.action === 'allow' && !context.json) await warnOfUnoffered(context, client, answer)
   return code

@@ -1,15 +1,27 @@
 /** Finds the ids that name nothing, because a node accepts a removal or a ban of any id. */
 import { type RollcallClient, RollcallError } from '@rollcall/client'
 import { isServiceId, objectAt, parseDeveloperId, parseEntryId, type Subject } from '@rollcall/protocol'
+import type { Unmatched } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 
 const TIMEOUT_MS = 2_000
-/** A longer list comes from a program, which mistypes nothing. */
-const CHECKED_MAX = 50
+const AT_ONCE = 50
 
-export const unknownSubjects = async (context: Context, subjects: readonly Subject[]): Promise<readonly Subject[]> => {
-  const answers = await Promise.all(subjects.slice(0, CHECKED_MAX).map((subject) => isUnknown(context, subject)))
-  return subjects.filter((_, at) => answers[at])
+export interface Strangers {
+  readonly unknown: readonly Subject[]
+  /** The node could not tell whether these exist. */
+  readonly unchecked: readonly Subject[]
+}
+
+export const unknownSubjects = async (context: Context, subjects: readonly Subject[]): Promise<Strangers> => {
+  const answers: (boolean | undefined)[] = []
+  // A node that cannot tell must not hold up the removal for each part of a long list.
+  for (let at = 0; at < subjects.length && !answers.includes(undefined); at += AT_ONCE)
+    answers.push(...(await Promise.all(subjects.slice(at, at + AT_ONCE).map((one) => isUnknown(context, one)))))
+  return {
+    unknown: subjects.filter((_, at) => answers[at] === true),
+    unchecked: subjects.filter((_, at) => answers[at] === undefined),
+  }
 }
 
 const quickClient = (context: Context): RollcallClient =>
@@ -22,14 +34,14 @@ export const bannedIds = async (context: Context): Promise<readonly unknown[]> =
   return Array.isArray(bans) ? bans.map((one) => objectAt(one).id) : []
 }
 
-/** A node that cannot tell must not hold up the removal. */
-const isUnknown = async (context: Context, subject: Subject): Promise<boolean> => {
+/** Undefined if the node cannot tell. */
+const isUnknown = async (context: Context, subject: Subject): Promise<boolean | undefined> => {
   const [client, id] = [quickClient(context), parseEntryId(subject)]
   try {
     if (id === undefined) {
-      const { nodes, whole } = await client.cluster()
-      // A node that has lost its store does not list the members that are away.
-      return whole !== false && !nodes.some(({ node_id }) => node_id === subject)
+      const { nodes, missing } = await client.cluster()
+      // A node that has lost its store knows the members that are away only as missing.
+      return !missing.includes(subject) && !nodes.some(({ node_id }) => node_id === subject)
     }
     // The entities of a developer outlast its deregistration.
     if (parseDeveloperId(id) && (await client.read(`/v1/entities?developer_id=${id}&limit=1`)).total !== 0) return false
@@ -37,9 +49,18 @@ const isUnknown = async (context: Context, subject: Subject): Promise<boolean> =
     return false
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    return error.http === 404
+    // 410 is for an entry that was deregistered.
+    return error.http === 404 || error.http === 410 ? error.http === 404 : undefined
   }
 }
 
-export const nothingHas = (ids: readonly Subject[]): string | undefined =>
-  ids.length === 0 ? undefined : `nothing in the cluster has the id ${ids.join(' or ')}`
+export const nothingHas = (ids: readonly Subject[]): string => `nothing in the cluster has the id ${ids.join(' or ')}`
+
+/** Undefined if all ids are known. */
+export const unmatchedOf = ({ unknown, unchecked }: Strangers): Unmatched | undefined => {
+  const remedy = 'Check the id. If it is right, nothing more is needed, and --no-strict accepts such an id.'
+  if (unknown.length > 0) return { message: nothingHas(unknown), remedy }
+  return unchecked.length === 0
+    ? undefined
+    : { message: `the node could not tell whether anything has the id ${unchecked[0]}`, remedy, isUnsure: true }
+}
