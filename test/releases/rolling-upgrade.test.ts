@@ -152,7 +152,8 @@ const assertCommandsWork = async ({ folder, activeSinceMs }: Upgrade, { url }: N
     assert.match(stdout, /beating-/)
     assert.doesNotMatch(stderr, /warning/)
   }
-  assert.match((await rollcall('status')).stdout, /^node +node-a$/m)
+  // While nodes restart, the cluster is not always healthy, and the command then fails after its output.
+  assert.match((await rollcall('status').catch((failure) => failure)).stdout, /^node +node-a$/m)
 }
 
 const versionOf = async ({ url }: NodeProcess): Promise<unknown> => (await call(`${url}/v1/info`)).body.version

@@ -582,7 +582,7 @@ test('the story', async (t) => {
       async () => (await account.begin('vault', { key: 'olgas-key' })).state === 'connected',
     )
     await until(60_000, 'the approval', async () =>
-      /approved \d/.test((await as('admin', 'service', 'approve', 'payments/vault')).stdout),
+      /approved \d/.test((await as('admin', 'service', 'approve', 'payments/vault', '--yes')).stdout),
     )
     const keyUses = () => [...hook.seen.keyUses.values()]
     const own = await operator('token', 'mint', '--cluster', '--scope', 'admin', '--note', 'backup job', '-q')
