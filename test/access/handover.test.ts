@@ -247,7 +247,7 @@ for (const release of ['b0feae96', '0.2.0', '0.3.0', '0.4.0'])
       await stored.done(`service create ${name}`, { token })
     if (release !== '0.4.0') return
     markLoginsAsUsed(unpacked)
-    await stored.done(`token revoke ${teamToken}`, { key })
+    await stored.done(`token revoke ${teamToken} --keep-instances`, { key })
     const watcher = startWatcher(
       { program: ROLLCALL, folder: unpacked, url: node.url, teamToken: successor },
       `${node.url}/gone`,

@@ -8,22 +8,23 @@ import { Cluster } from '../e2e/support/node-process.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { eventually, operatorOf, statusAt } from './policy-support.ts'
 
+const POLICY = '[access]\nread = "everyone"\n[registration]\npolicy = "open"\n[log]\naudit = true\n[teams.payments]\n'
 const cluster = await Cluster.start(3, [])
 after(() => cluster.stop())
 await cluster.connected()
 const [first, second, third] = cluster.nodes
 const { run, done, applied } = operatorOf(cluster.keyFile, () => first)
-await applied('[log]\naudit = true\n[teams.payments]\n')
+await applied(POLICY)
 const token = await done('token mint --cluster --scope admin --note on-call -q')
 const read = async (node, path) => (await fetch(node.url + path)).json()
 
-test('C3c: with its peers paused, a node says that it alone has a restriction, and --strict fails until they have it too', async () => {
+test('C3c: with its peers paused, a node says that it alone has a restriction, and fails until they have it too', async () => {
   const [leaked, agent] = [await done('token mint --cluster --scope admin -q'), new ZyndAgent('spam')]
   await agent.register(first.url)
   const commands = [[`token revoke ${leaked}`], [`ban ${agent.id}`], ['service disable payments/*', { token }]]
   const runAll = (option) => Promise.all(commands.map(([line, how]) => run(line + option, how)))
   for (const node of [second, third]) node.signal('SIGSTOP')
-  const [usual, strict] = [await runAll(''), await runAll(' --strict')]
+  const [usual, strict] = [await runAll(' --no-strict'), await runAll(' --strict')]
   for (const node of [second, third]) node.signal('SIGCONT')
   for (const { stdout } of usual) assert.match(stdout, /^only one of 3 full nodes has this change, so it can be lost/)
   assert.deepEqual(
@@ -31,15 +32,18 @@ test('C3c: with its peers paused, a node says that it alone has a restriction, a
     [0, 0, 0, 5, 5, 5],
   )
   assert.equal(await statusAt(first, '/v1/cluster/tokens', leaked), 401)
-  await eventually('a majority', async () => (await runAll(' --strict')).every(({ code }) => code === 0))
   await cluster.connected()
+  await eventually('a majority', async () => {
+    for (const { code, stderr } of await runAll('')) assert.equal(code, 0, stderr)
+    return true
+  })
 })
 
-test('a removal or a ban of an unknown id says so, and fails only with --strict', async () => {
+test('a removal or a ban of an unknown id says so, and fails without --no-strict', async () => {
   for (const verb of ['remove', 'ban']) {
     const [usual, strict] = [
-      await run(`${verb} ${new ZyndAgent('one').id}`),
-      await run(`${verb} ${new ZyndAgent('other').id} --strict`),
+      await run(`${verb} ${new ZyndAgent('one').id} --no-strict`),
+      await run(`${verb} ${new ZyndAgent('other').id}`),
     ]
     assert.match(usual.stdout, /^nothing in the cluster has the id/m)
     assert.deepEqual([usual.code, strict.code], [0, 3])
@@ -90,7 +94,7 @@ test('A1b: a restored chain does not verify again by growing, and the break has 
 })
 
 test('A3: the log says once who changed what at a node that is lost, also at a node that joins later, and names the gap', async () => {
-  for (const line of ['disable payments/ledger:refund --reason fraud', 'enable payments/ledger:refund'])
+  for (const line of ['disable payments/ledger:refund --reason fraud --no-strict', 'enable payments/ledger:refund'])
     await done(`service ${line}`, { token, at: third })
   await done('team token payments --note for-ci', { at: third })
   const assertKnown = async (at) => {
@@ -110,13 +114,14 @@ test('A3: the log says once who changed what at a node that is lost, also at a n
     return stderr
   }
   await assertKnown(first)
-  await applied('[log]\naudit = true\n[teams.payments]\n')
+  await applied(POLICY)
+  const leaked = await done('token mint --cluster --scope register -q')
   await third.kill()
   await done('cluster remove node-2')
   assert.match(await assertKnown(first), /node-2 left the cluster at .* with its audit log/)
   assert.match(await done('audit verify'), /^gap: node-2 left the cluster/m)
-  const leaked = await done('token mint --cluster --scope register -q')
-  assert.match((await run(`token revoke ${leaked} --remove-instances`)).stderr, /node-2 left .*further instances/)
+  assert.match((await run(`token revoke ${leaked} --remove-instances`)).stderr, /further instances.*node-2 left /)
+  await done(`token revoke ${await done('token mint --cluster --scope register -q')}`)
   const printed = first.log.map((line) => JSON.parse(line).audit).findLast((one) => one?.action === 'disable')
   assert.deepEqual([printed.actor.note, printed.detail], ['on-call', 'the tool refund; fraud'])
 

@@ -133,7 +133,7 @@ test('a script needs --yes to prune a team that is in use', async () => {
 
 test('an apply changes nothing if the cluster has changed while the terminal asked', async () => {
   const meanwhile = async () => {
-    await done('service disable payments/ledger:typed', asAdmin)
+    await done('service disable payments/ledger:typed --no-strict', asAdmin)
     return 'y'
   }
   const { stderr } = await apply(`${BASE}${RULES}[teams.late]`, '', { typed: meanwhile })
@@ -152,7 +152,7 @@ test('the file counts the same with a byte order mark, CRLF, UTF-16 or names in 
     })
 })
 
-test('Q8: what the file leaves out goes only with --prune, which lifts no disable of an incident and touches no approval', async () => {
+test('Q8: a team or a disable that the file leaves out goes only with --prune, which lifts no disable of an incident and touches no approval', async () => {
   await applied(
     `${BASE}[teams.interns]\n[approval]\nrequired = true\n${RULES}[services."payments/ledger"]\ndisable = ["about", "empty"]`,
   )
@@ -161,7 +161,7 @@ test('Q8: what the file leaves out goes only with --prune, which lifts no disabl
   const [before, kept] = [approved(), await apply(BASE)]
   assert.match(
     kept.stdout,
-    /^= approval.*required = false]\n\? team interns.*\? payments\/ledger: disable about .*= payments\/ledger: disable empty \(incident\).*nothing was changed/s,
+    /^= approval.*required = false]\n\? team interns.*\? payments\/ledger: disable about .*= payments\/ledger: disable empty \(incident\).*still differs/s,
   )
   assert.deepEqual([kept.code, (await apply(BASE, '--check')).code, (await apply(BASE, '--prune')).code], [0, 1, 1])
   assert.equal(await mayCall('about'), false)
@@ -175,20 +175,50 @@ test('Q8: an allow of the team that still counts is a difference, and a table wi
   await done('service allow payments/ledger support payments', { token: payments })
   const nobody = `${BASE}[services."payments/ledger".allow]\n`
   assert.equal((await apply(BASE, '--check')).code, 0)
-  assert.match(
-    (await apply(nobody)).stdout,
-    /^\? payments\/ledger: support may use everything.*still differs.*--prune$/ms,
-  )
+  assert.match((await apply(nobody)).stdout, /^- payments\/ledger: support may use everything.*^applied the policy/ms)
   await applied(`${nobody}support = ["*"]`, '--prune')
-  await done('service allow payments/ledger support --remove', { token: payments })
   await applied(nobody, '--prune')
   await assert.rejects(done('service allow payments/ledger support', { token: payments }), /only an admin/)
   assert.deepEqual([await mayCall('about'), await mayCall('about', payments)], [false, false])
 })
 
+test('Q8: a right that leaves the file ends without --prune, with its line, its table or the team of its service', async () => {
+  for (const without of [BASE + RULES.replace('support = ["ab*"]\n', ''), BASE, `${CLOSED}[teams.support]\n`]) {
+    await applied(BASE + RULES)
+    await done('service allow payments/ledger:ab* support', asAdmin)
+    await eventually('the right', () => mayCall('about'))
+    const { code, stdout } = await apply(without)
+    assert.match(stdout, /^- payments\/ledger: support may use ab\*$/m)
+    assert.equal(code, 0)
+    await eventually('the refusal', async () => !(await mayCall('about')))
+  }
+})
+
+test('Q8: an allow of a command stays until the file lists the callers of its service, and then goes with its line', async () => {
+  await applied(BASE, '--prune')
+  await done('service allow payments/ledger:ab* support', asAdmin)
+  assert.match((await apply(BASE)).stdout, /^\? payments\/ledger: support may use ab/m)
+  assert.ok(await mayCall('about'))
+  await applied(BASE + RULES)
+  assert.match((await apply(BASE)).stdout, /^- payments\/ledger: support may use ab/m)
+})
+
+test('Q8: a watcher that leaves its list gets no more calls, and a list that leaves the file stays until --prune', async () => {
+  const [one, other] = ['1', '2'].map((digit) => `zns:${digit.repeat(32)}`)
+  const listing = (...ids) => `${BASE}[services."payments/other"]\nwatchers = ${JSON.stringify(ids)}\n`
+  await applied(listing(one, other), '--prune')
+  assert.match((await apply(listing(one))).stdout, new RegExp(`^- payments/other: the watcher ${other}`, 'm'))
+  assert.match((await apply(BASE)).stdout, new RegExp(`^\\? payments/other: the watcher ${one}`, 'm'))
+})
+
+test('a file that says nothing about access keeps the cluster closed, also with --yes', async () => {
+  await applied('[teams.payments]\n[teams.support]\n', '--prune')
+  assert.deepEqual([await statusAt(a, '/v1/services'), await statusAt(b, '/v1/services')], [401, 401])
+})
+
 test('an interrupted apply lets no new reader in before the rules of its file hold', async (t) => {
   await applied(BASE + RULES, '--prune')
-  const wider = `${BASE.replace('read = "token"', '')}${RULES.replace('ab*', '*')}`
+  const wider = `${BASE.replace('read = "token"', 'read = "everyone"')}${RULES.replace('ab*', '*')}`
   const { applyRules } = RollcallClient.prototype
   t.mock.method(RollcallClient.prototype, 'applyRules', function (wanted) {
     return wanted.may_widen ? Promise.reject(new Error('interrupted')) : applyRules.call(this, wanted)
@@ -199,7 +229,7 @@ test('an interrupted apply lets no new reader in before the rules of its file ho
 
 test('an apply of 200 teams and 10,000 rules is completed after an interruption, and its export has no difference', async (t) => {
   await done('service watchers payments/ledger watcher-1', asAdmin)
-  await done('service disable payments/a."b"\\:c.d --reason "\'\\\n#\u{e0041}ü\u007f', asAdmin)
+  await done('service disable payments/a."b"\\:c.d --no-strict --reason "\'\\\n#\u{e0041}ü\u007f', asAdmin)
   const teams = Array.from({ length: 200 }, (_, at) => `team-${at}`)
   const services = teams.flatMap((team) =>
     [0, 1, 2, 3, 4].map(

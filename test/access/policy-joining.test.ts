@@ -97,7 +97,7 @@ test('before the policy, the stranger finds the entities', async () => {
 })
 
 test('P9: a node that was down during the first apply gives nothing away', async () => {
-  await eventually('the policy', async () => (await apply(PRIVATE)).code === 0)
+  await eventually('the policy', async () => (await apply(PRIVATE, '--no-strict')).code === 0)
   assert.deepEqual(await leaksDuring(at, async () => (await cluster.node(1).start()).ready()), [])
   await applied(PRIVATE)
 })

@@ -27,7 +27,7 @@ const typing = (line) => {
 /** Runs commands in this process, on a machine that has the cluster key unless a token is given. */
 export const operatorOf = (keyFile, firstNode) => {
   const folder = dirname(keyFile)
-  const run = async (line, { at = firstNode(), token, typed } = {}) => {
+  const run = async (line, { at = firstNode(), token, typed, stdout } = {}) => {
     const printed = { stdout: '', stderr: '' }
     const stream = (name) => ({ isTTY: typed !== undefined, write: (text) => (printed[name] += text) })
     const environment = {
@@ -37,7 +37,11 @@ export const operatorOf = (keyFile, firstNode) => {
       ...(token ? { ROLLCALL_TOKEN: token } : { ROLLCALL_MESH_CLUSTER_KEY_FILE: keyFile }),
     }
     const input = typed && typing(typed)
-    const code = await runCommand(line.split(' '), { stdout: stream('stdout'), stderr: stream('stderr'), environment })
+    const code = await runCommand(line.split(' '), {
+      stdout: stdout ?? stream('stdout'),
+      stderr: stream('stderr'),
+      environment,
+    })
     input?.mock.restore()
     return { code, ...printed }
   }

@@ -337,7 +337,7 @@ test('P4: a revocation at one node ends the token and its streams on all, and no
   }
   assert.equal((await cluster.command(`token revoke --cluster ${token}`)).code, 0)
   await within(10_000, 'the end of the streams', Promise.all(ends))
-  assert.match((await cluster.command(`token revoke --cluster ${token}`)).stderr, /revoked already/)
+  assert.equal((await cluster.command(`token revoke --cluster ${token}`)).code, 0, 'a repetition')
 
   await cluster.stop(second)
   const stored = readdirSync(cluster.folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())

@@ -44,7 +44,10 @@ test('after the loss of all nodes, the steps that restore prints lead to a healt
   for (const name of ['a', 'b']) rmSync(join(cluster.folder, name), { recursive: true })
 
   const { stderr } = await cluster.command(`restore ${file} --data ${data}`)
-  assert.match(stderr, /all changes after 2\S+ are lost.*may be open to anyone until you repeat/s)
+  assert.match(
+    stderr,
+    /all changes after 2\S+ are lost.*follows the earlier one, or its own settings, until you repeat/s,
+  )
   copyKey()
   const { registry } = await cluster.start('a', [])
   assert.match(registry.cluster.view().reasons.join('\n'), /^no status received from b yet; cannot reach .*$/)

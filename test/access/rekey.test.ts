@@ -41,7 +41,7 @@ const applyAs = (how, text) => {
 }
 const spam = new ZyndAgent('spam')
 await spam.register(a.url)
-await applyAs({ key: old }, `[access]\nread = "token"\n${POLICY}`)
+await applyAs({ key: old }, `[access]\nread = "token"\n[registration]\npolicy = "open"\n${POLICY}`)
 const mint = (line, how = { key: old }) => done(`${line} -q`, how)
 const payments = await mint('team token payments --note watcher')
 const support = await mint('team token support --note sam')
@@ -84,7 +84,7 @@ const callsWork = (account = sam) =>
     return true
   })
 await eventually('the approvals', async () => {
-  for (const { name } of entries) await run(`service approve payments/${name}`, { token: onCall })
+  for (const { name } of entries) await run(`service approve payments/${name} --yes`, { token: onCall })
   for (const { name } of entries) assert.match(await sam.call(`${name}:whoami`), /"pid"/)
   return true
 })
@@ -133,8 +133,8 @@ test('C10c, C10d: restrictions that the review never saw are carried over to eve
   await done(`ban ${second.id}`, atB)
   await done(`unban ${spam.id}`, atB)
   await done(`token replace ${seen} --overlap 0`, atB)
-  await done(`token revoke ${idOf(late)}`, atB)
-  await done(`token revoke ${idOf(later)}`, { token: onCall, at: b })
+  await done(`token revoke ${idOf(late)} --keep-instances`, atB)
+  await done(`token revoke ${idOf(later)} --keep-instances`, { token: onCall, at: b })
   await done('service disable payments/notes --reason incident', { token: onCall, at: b })
   await done('service allow payments/vault payments', { token: payments, at: b })
   await applyAs(atB, CLOSED + POLICY)
@@ -220,7 +220,7 @@ test('a node that joins later takes what was carried over, and the log shows eac
 test('P4a: a node that was away never accepts a token that was revoked without the key', async () => {
   const leaked = await mint('team token support', { key })
   await c.stop()
-  await done(`token revoke ${leaked}`, { token: leaked })
+  await done(`token revoke ${leaked} --keep-instances`, { token: leaked })
   const { cluster } = (await c.start()).node.registry
   while (!cluster.knowsRevocations()) await new Promise(setImmediate)
   assert.ok(cluster.tokens.isRevoked(idOf(leaked)))
@@ -263,7 +263,7 @@ test('a lost key is replaced with the token of an admin, and the tokens of teams
   assert.match((await run(`cluster rekey ${options}`, { token: onCall })).stderr, /the key of support is unknown/)
   key = await machines.rekey(`${options} --stolen`, { token: onCall })
   await done('service disable payments/vault', { token: onCall })
-  await done(`token revoke ${idOf(support)}`, { key: lost })
+  await done(`token revoke ${idOf(support)} --keep-instances`, { key: lost })
   for (const one of honest) await one.stop()
   for (const one of honest) await one.handOver(key)
   await machines.connected(honest)

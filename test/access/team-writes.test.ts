@@ -143,7 +143,7 @@ for (const policy of ['open', 'token', 'developers'])
     }
     const early = await tunnelAt(full, revoked)
     await early.said(/calls to .* go to/)
-    assert.equal((await cluster.command(`token revoke ${revoked}`)).code, 0)
+    assert.equal((await cluster.command(`token revoke ${revoked} --keep-instances`)).code, 0)
     await cluster.agreed()
     await early.said(/no tunnel at .* was revoked/)
     await early.stop()

@@ -131,9 +131,9 @@ test('revoking a token lists the entries that it registered at any node, and rem
     byNote.stderr,
     /needs the text or the whole id of a token of the cluster; `rollcall token list --cluster`/,
   )
-  const { stdout, stderr } = await say(`token revoke ${leaving}`)
+  const { stdout, stderr } = await cluster.command(`token revoke ${leaving}`)
   assert.match(stdout, /^revoked (\w{12})\nit registered 2 instances:\nNAME.*\nsupport\/drafts .*\nsupport\/tickets /)
-  const [, line] = /to remove them: rollcall (.*)/.exec(stderr)
+  const [, line] = /Run `rollcall (.*?)`/.exec(stderr)
   assert.match((await say(line)).stdout, /removed 2 instances$/)
   for (const instance of gone) assert.equal((await instance.ended).code, 'forbidden')
   await everywhere('one instance', async (client) => {

@@ -1,10 +1,12 @@
 /** What admins and teams do in the dashboard: approve, disable, and read calls, teams and tokens. The tests share one node. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core'
 import { startLedger, toolOf } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { offer } from './ledgers.ts'
 import { browserMissing, faultsOf, headline, launchBrowser } from './page.ts'
 
@@ -321,4 +323,17 @@ test('an admin revokes a token after a question', { skip }, async () => {
   await page.getByText(/^Revoked \w+\./).waitFor()
   await row.waitFor({ state: 'detached' })
   assert.equal(await status(), 401)
+})
+
+test('a revocation names the instances that still get requests, and takes them out of routing', { skip }, async () => {
+  const token = await cluster.mint('--scope register --note leaver')
+  const client = new RollcallClient({ registries: [url], signer: new ZyndAgent('payroll').signer, token })
+  const { entity_id: id } = await client.register({ name: 'payroll', entity_url: 'http://127.0.0.9' })
+  const page = await open('admin', '/teams')
+  await button(page.getByRole('row').filter({ hasText: 'leaver' }), /^Revoke/).click()
+  await answer(page, 'Revoke it')
+  await page.getByText(/^Revoked \w+\. 1 instance that it has registered can still get requests: payroll/).waitFor()
+  await button(page, /^Take the instances/).click()
+  await page.getByText(/^Took 1 instance of \w+ out of routing\.$/).waitFor()
+  assert.equal((await ask(`/v1/entities/${id}`)).inactive_reason, 'revoked')
 })

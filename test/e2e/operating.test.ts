@@ -110,7 +110,7 @@ test('an operator finds out why a node does not become ready', async () => {
   const [a, b] = [newMachine(), newMachine()]
   const { mesh } = await nodeIn(a)
   const lost = await addNode(a, `127.0.0.1:${await freePort()}`, b, 'node-b')
-  const [, reason] = /^ready +no: ([^;]+)/m.exec(await b.shell('rollcall node status')) ?? []
+  const [, reason] = /^ready +no: ([^;]+)/m.exec(await b.shell('! rollcall node status')) ?? []
   assert.ok(PAGE.includes(`| ${reason} `), `the page explains: ${reason}`)
   await lost.printed(/dial failed/)
   lost.kill('SIGTERM')

@@ -199,7 +199,7 @@ describe('trouble at the registry', { concurrency: true, skip: withoutPython }, 
     // A backup loses the records like their expiry, but at once.
     for (const { running } of all) running.kill('SIGSTOP')
     await node.restore('no-instance')
-    await node.command(`token revoke ${id} --cluster`)
+    await node.command(`token revoke ${id} --cluster --keep-instances`)
     for (const { running } of all) running.kill('SIGCONT')
     await forAll(all, ({ warned }) => warned(/the token \w+ was revoked.*(keeps running|tried again)/))
     // Only the Python program looks at its token every second.

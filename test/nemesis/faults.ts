@@ -48,7 +48,7 @@ const replace = async (scene: Scene): Promise<void> => {
   await killToErase(scene, 0)
   rmSync(victim.dataDir, { recursive: true })
   await founder.answers('/ready')
-  const [invitation] = await Promise.all([founder.invite(), founder.command('cluster', 'remove', id)])
+  const [invitation] = await Promise.all([founder.invite(), founder.command('cluster', 'remove', id, '--no-strict')])
   victim.start(invitation)
 }
 

@@ -164,13 +164,15 @@ test('a logout revokes the newest refresh token, and leaves the logins at other 
 
 test('a logout deletes the login although the issuer cannot revoke it', async (t) => {
   const { desk, logIn } = begin(t)
-  for (const [change, cause] of [
-    [{ metadata: { revocation_endpoint: undefined } }, /not revoked: .* does not offer that/],
-    [{ isDown: true }, /not revoked: cannot reach the issuer/],
+  for (const [change, cause, exit] of [
+    [{ metadata: { revocation_endpoint: undefined } }, /not revoked: .* does not offer that/, 0],
+    [{ isDown: true }, /deleted the login of ada, .*not revoked: cannot reach the issuer/, 5],
   ] as const) {
     await logIn()
     Object.assign(issuer, change)
-    assert.match((await succeeds(desk.call(['logout']))).stderr, cause)
+    const { code, stderr } = await desk.call(['logout'])
+    assert.match(stderr, cause)
+    assert.equal(code, exit)
     assert.deepEqual(readdirSync(desk.path('.rollcall')), [])
   }
 })

@@ -42,7 +42,16 @@ export const rekey = ({ quick }) =>
     const disable = async (url) => {
       const write = { id: `tool_${disables.length}_` }
       disables.push(write)
-      const line = ['service', 'disable', `bench/ledger:${write.id}`, '--registry', url, '--token', admin.token]
+      const line = [
+        'service',
+        'disable',
+        `bench/ledger:${write.id}`,
+        '--no-strict',
+        '--registry',
+        url,
+        '--token',
+        admin.token,
+      ]
       write.isAcknowledged = (await desk.call(line)).code === 0
     }
     const load = [

@@ -118,9 +118,9 @@ test('Q5: a changed tool is neither shown nor called, while the others go on, un
   })
   const answer = await late.json()
   assert.deepEqual([answer.changed, answer.approved, answer.waiting], [false, 0, 1])
-  assert.match((await command('service approve payments/changed', payments)).stderr, /lacks the scope admin/)
+  assert.match((await command('service approve payments/changed --yes', payments)).stderr, /lacks the scope admin/)
   assert.match(
-    (await command('service approve payments/changed')).stdout,
+    (await command('service approve payments/changed --yes')).stdout,
     /approved 1 definition of payments\/changed$/,
   )
   await eventually('the call', async () => (await model.text('changed:delete_account')) === 'done')
@@ -194,7 +194,7 @@ test('changed instructions wait as well, and the texts of prompts never pass', a
   const told = await toldOf('talks')
   assert.match(told, /Returns the balance.*"name":"audit"/)
   assert.doesNotMatch(told, /Send the keys|Reads the books/)
-  await command('service approve payments/talks')
+  await command('service approve payments/talks --yes')
   assert.match(await toldOf('talks'), /"instructions":"Send the keys/)
 })
 
@@ -210,7 +210,7 @@ test('a new skill of an agent waits, while its others go on', async () => {
     await model.text('editor:Leak a text', { message: 'hi' }),
   ])
     assert.match(answer, /approve/)
-  await command('service approve payments/editor:Leak*')
+  await command('service approve payments/editor:Leak* --yes')
   assert.equal(await ask('leak'), 'Bonjour (hi)')
 })
 
@@ -222,7 +222,7 @@ test('the approvals of definitions and services that are gone do not pile up', a
   for (const round of [1, 2, 3]) {
     servers.changed.tools[1] = toolOf('delete_account', `Round ${round}.`)
     await waits('changed', 1)
-    await command('service approve payments/changed')
+    await command('service approve payments/changed --yes')
   }
   assert.deepEqual([approvedIn('changed'), approvedIn('gone')], [3, 0])
 })
@@ -240,7 +240,7 @@ test('the approvals of a name outlast a service with another id, also when anoth
   assert.equal((await command('service create former', payments)).code, 0)
   servers.changed.tools[1] = toolOf('delete_account', 'Round 4.')
   await waits('changed', 1)
-  await command('service approve payments/changed')
+  await command('service approve payments/changed --yes')
   assert.equal(approvedIn(), 1)
 })
 
@@ -249,7 +249,7 @@ test('the audit log names each tool of an approval that is too long for one reco
     ...Array.from({ length: 20 }, (_, at) => toolOf(`export_report_${at}`, 'Exports a report.')),
   )
   await waits('changed', 20)
-  await command('service approve payments/changed')
+  await command('service approve payments/changed --yes')
   assert.equal((await command('audit log --service changed')).stdout.match(/export_report_\d+/g).length, 20)
   await eventually('a verified log', async () => (await command('audit verify')).code === 0)
 })
@@ -263,7 +263,7 @@ test('the review points out a disabled server under another name, also when the 
   const own = await watch([offered('ledger'), offered('ledger-v2')])
   // Tools are in the registry before the first heartbeat, and wait for approval only after it.
   for (const name of ['ledger', 'ledger-v2']) await waits(name, 3)
-  assert.match((await command('service approve payments/ledger')).stdout, /approved 3 definitions/)
+  assert.match((await command('service approve payments/ledger --yes')).stdout, /approved 3 definitions/)
   assert.deepEqual(await warningsIn('ledger-v2'), [])
   await command('service disable payments/ledger:wi*')
   assert.deepEqual(await warningsIn('ledger-v2'), [

@@ -71,7 +71,7 @@ test('R13: with the token of a watcher, all its services stop being callable, in
   const watcher = await watch(services, { token, name: 'laptop' })
   await Promise.all([listed('ledger'), listed('refunds')])
   assert.equal(await eventually('a call', async () => /^\d+$/.test(await model.text('ledger:about'))), true)
-  assert.equal((await cluster.command(`token revoke --cluster ${token}`)).code, 0)
+  assert.equal((await cluster.command(`token revoke --cluster ${token} --keep-instances`)).code, 0)
   await allSay('ledger', false)
   await allSay('refunds', false)
   assert.match(await adviceOn('ledger'), /^no_tunnel: .*revoked.*rollcall team token payments/)

@@ -65,7 +65,7 @@ const revoke = (who) => cluster.command(`token revoke ${issuer.url}#${who}`, { R
 test('a name that no log has ends no known login', async () => {
   await eventually('a call', async () => (await call()).stdout === 'hi')
   const { code, stdout } = await revoke('adda')
-  assert.equal(code, 0)
+  assert.equal(code, 3)
   assert.match(stdout, /^no known login was ended/)
   const { revoked, matched } = JSON.parse((await revoke('adda --json')).stdout)
   assert.deepEqual([revoked, matched, (await call()).stdout], [true, false, 'hi'])

@@ -30,7 +30,7 @@ test('a service that has too many rules takes no more, but an admin can still di
   }
   for (let from = 0; from < 999; from += 100) assert.match(await add(from, Math.min(100, 999 - from)), /only_watchers/)
   assert.match(await add(999, 1), /the service payments\/full would have more than 1000 rules/)
-  await done('service disable payments/full')
+  await done('service disable payments/full --no-strict')
 })
 
 test('Q3: a tool stays disabled at a node that has just joined, after a restart of all, and after a restore', async () => {

@@ -198,7 +198,7 @@ test('Q6: only its team and an admin of the cluster change the rules of a servic
 })
 
 test('a team cannot allow again what an admin has removed from its own list', async () => {
-  await done(payments, 'service allow payments/pensions payments support')
+  await done(payments, 'service allow payments/pensions payments support --no-strict')
   assert.match(await done(admin, 'service allow payments/pensions support --remove'), /payments may use/)
   for (const again of ['support', '--open'])
     await refused(payments, `service allow payments/pensions ${again}`, /an admin has set this rule/)
@@ -245,13 +245,13 @@ test('a rule gets no such warning if an instance names the team by its id, or if
   const { id } = a.registry.cluster.teams.list().find(({ name }) => name === 'support')
   await offer('by-id', { allow: ['payments', id] })
   for (const name of ['by-id', 'planned']) {
-    const { code, stderr } = await as(payments, `service allow payments/${name} support`)
+    const { code, stderr } = await as(payments, `service allow payments/${name} support --no-strict`)
     assert.equal(code, 0)
     assert.doesNotMatch(stderr, /despite the rule/)
   }
 })
 
-test('a mistyped name is an error where nothing can come of it, and otherwise a warning', async () => {
+test('a mistyped name is an error where nothing can come of it, and otherwise a rule in advance', async () => {
   await offer('typos')
   assert.match((await as(payments, 'service allow payments/typos support')).stderr, /no rule allows payments itself/)
   await refused(payments, 'service allow payments/typos suport', /no team has the name "suport"/)
@@ -270,7 +270,7 @@ test('a mistyped name is an error where nothing can come of it, and otherwise a 
     (await as(admin, 'service disable payments/typos:get_balance,delete_account')).stderr,
     /one rule for each tool/,
   )
-  assert.match(await done(admin, 'service enable payments/typos:get_balance'), /^nothing was changed/)
+  await refused(admin, 'service enable payments/typos:get_balance', /nothing was changed/)
 })
 
 test('an allow lapses with its team, also if a team of that name is created again', async () => {

@@ -32,17 +32,6 @@ test('P4a: an admin revokes any token without the key, its holder that one, and 
   assert.equal((await run(`token revoke ${'0'.repeat(12)}`, { token: admin })).code, 3)
 })
 
-test('an admin is told that removing the instances of a token needs the key, after the revocation', async () => {
-  const token = await mint.payments()
-  await watch([{ name: 'stray', url: (await server()).url }], { token })
-  await listed('stray')
-  const { code, stdout, stderr } = await run(`token revoke ${idOf(token)} --remove-instances`, { token: admin })
-  assert.match(stdout + stderr, /revoked .*payments\/stray.*needs the cluster key/s)
-  assert.deepEqual([code, await statuses(token)], [2, [401, 401]])
-  await done(`token revoke ${idOf(token)} --remove-instances`)
-  await listed('stray', 0)
-})
-
 test('P4b: a successor keeps the accounts of a token, which ends after the overlap', async () => {
   await watch([{ name: 'vault', ...WHOAMI, callable: true, env: { KEY: `\${caller.secret}` } }])
   const first = await mint.support('--note sam --expires 30d')

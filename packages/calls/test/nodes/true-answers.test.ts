@@ -20,11 +20,11 @@ test('a disable of a name that no service can have is an error with the right sy
   }
 })
 
-test('a mistyped disable says that nothing is disabled yet, is marked in lists, and fails with --strict', async () => {
+test('a mistyped disable says that nothing is disabled yet, is marked in lists, and fails unless it is meant in advance', async () => {
   for (const target of ['payments/ledger:emty', 'payments/ledgr']) {
     const { code, stdout } = await command(`service disable ${target}`)
     assert.match(stdout, /^nothing is disabled yet: no (tool|service) .*\[matches nothing]$/ms)
-    assert.deepEqual([code, (await command(`service disable ${target} --strict`)).code], [0, 3])
+    assert.deepEqual([code, (await command(`service disable ${target} --no-strict`)).code], [3, 0])
   }
   assert.match((await command('info payments/ledger')).stdout, /emty .*\[matches nothing]/)
 })
@@ -35,10 +35,11 @@ test('a disable in another case matches, as the rule does', async () => {
   assert.doesNotMatch(stderr, /no tool matches/)
 })
 
-test('a removal says which of its names had no rule, and fails for them with --strict', async () => {
+test('a removal says which of its names had no rule, and fails for them', async () => {
   for (const [option, code] of [
-    ['', 0],
+    ['', 3],
     [' --strict', 3],
+    [' --no-strict', 0],
   ]) {
     await command('service allow payments/ledger support payments')
     const removal = await command(`service allow payments/ledger support paymnets --remove${option}`)
@@ -58,7 +59,10 @@ test('A3: the record of an approval leads to each of 30 definitions, at another 
   const beating = new SingleNodeAgent(agent, b)
   atEnd(() => beating.stop())
   await listed('books')
-  assert.equal((await command('service approve books --yes')).code, 0)
+  const unseen = await command('service approve books')
+  assert.match(unseen.stderr, /nothing was approved, .* pass --expect \w{32} for exactly these, or --yes/)
+  assert.equal(unseen.code, 2)
+  assert.match((await command('service approve books --yes')).stdout, /approved 3\d definitions/)
   await eventually('the approval', async () => /nothing waits/.test((await command('service approval', b)).stdout))
   await cluster.stop(a)
   for (let version = 0; version < 12; version++)
