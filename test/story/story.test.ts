@@ -497,7 +497,7 @@ test('the story', async (t) => {
       assert.match(await change('admin', 'disable payments/ledger:tide_2 --reason incident'), /node-2/)
       await Promise.all(together.map((node) => node.kill()))
       await (await apart.start()).ready()
-      await change('admin', 'enable payments/ledger:tide_2', 2)
+      await change('admin', 'enable payments/ledger:tide_2 --no-strict', 2)
       await Promise.all(together.map(async (node) => (await node.start()).ready()))
       await everywhere('on-call', 'tide_2', /an admin has disabled the tool \(incident\)/)
       await everywhere('on-call', 'tide_3', DONE)
