@@ -4,6 +4,7 @@ import { Resolver } from 'node:dns/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
+import { watcherProofJson } from '@rollcall/protocol'
 import { company } from '../../packages/calls/test/nodes/support/company.ts'
 import { clusterTokenId as idOf } from '../../packages/cli/src/credentials/cluster-tokens.ts'
 import { SingleNodeAgent } from '../e2e/support/beating.ts'
@@ -86,7 +87,7 @@ test('P4d: outside a team an update needs no token, so only a new registration b
   assert.match(own.stderr, /instances that it registered can still get requests. An admin can run/)
   await done(`token revoke ${idOf(leaver)}`, { ...asAdmin, typed: 'y' })
   const withoutToken = new RollcallClient({ registries: [a.url], signer: agent.signer })
-  await withoutToken.update(agent.id, { watcher_proof: { token_mark: 'other' } })
+  await withoutToken.update(agent.id, { watcher_proof: watcherProofJson(agent.signer, agent.signer.publicKey) })
   const { acks } = beating
   await eventually('further heartbeats', () => beating.acks > acks + 1)
   assert.equal(await agent.status(a.url), 'inactive')
