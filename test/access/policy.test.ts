@@ -143,10 +143,11 @@ test('P8: a node sends the token in its file only to the keys_url that its own f
   assert.deepEqual([...new Set(fetched.filter((one) => one.startsWith('/elsewhere')))], ['/elsewhere undefined'])
 })
 
-test('the key can apply again after a mistake has locked everybody out, and leaving a restriction out needs --yes', async () => {
+test('the key can apply again after a mistake has locked everybody out, and only a setting that is named opens it, with --yes', async () => {
   await applied(CLOSED)
   assert.deepEqual(await everywhere('/v1/services', platform), [401, 401, 401])
-  const { code, stdout } = await apply('[access]\nread = "token"')
+  assert.match((await apply('[access]\nread = "token"')).stdout, /^nothing was changed/)
+  const { code, stdout } = await apply('[registration]\npolicy = "open"')
   assert.deepEqual([code, stdout], [1, '- registration.policy = "token"  [widens access]\n'])
   await applied(USUAL)
   assert.deepEqual(await everywhere('/v1/services', platform), [200, 200, 200])
@@ -200,6 +201,7 @@ test('P8: the restrictions of a node hold, and it opens only the networks and vi
 })
 
 test('P8: closing the cluster ends the relayed stream of a stranger who came by a name that only readers may use', async (t) => {
+  await applied('[access]\nread = "everyone"\n[registration]\npolicy = "open"')
   const [owner, signer, relay, streams] = [newSigner(), newSigner(), await relayOf(a), []]
   await new DeveloperClient({ registries: [a.url], signer: owner }).register({ name: 'Acme', handle: 'acme' })
   const server = await startAgentServer('news', {

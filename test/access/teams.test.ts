@@ -196,7 +196,7 @@ test('an existing developer becomes a team with its ids, and its key file then c
   const legacy = await cluster.team('legacy', `--from-key ${key}`)
   assert.match(await refused('team token legacy'), /was created from a key file/)
   for (const line of ['service rotate ledger', 'service remove ledger', 'handle release legacy'])
-    assert.match(await refused(`${line} --key ${key}`), /the team legacy needs a live token/)
+    assert.match(await refused(`${line} --key ${key}`), /missing token/)
   const token = await legacy()
   await Promise.all([start(token, 'ledger'), start(narrow, 'ledger', { secret })])
   await everywhere('both', async (client) => (await client.service(id)).counts.healthy === 2)

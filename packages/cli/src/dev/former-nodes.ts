@@ -17,7 +17,8 @@ export const removeFormerNodes = async (
       self !== true && !names.includes(name) && /^node-\d+$/.test(name) && existsSync(join(dataDir, name)),
   )
   for (const { name, node_id: id } of former) {
-    await team.run(['cluster', 'remove', id])
+    // The nodes that are left may be no majority.
+    await team.run(['cluster', 'remove', id, '--no-strict'])
     // A removed node cannot return, so a later start with more nodes needs a new one in its place.
     const aside = join(dataDir, `${name}.removed`)
     rmSync(aside, { recursive: true, force: true })
