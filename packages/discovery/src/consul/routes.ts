@@ -55,7 +55,6 @@ const RULES = {
   cost: 'read',
   served: 'forwarded',
   needsReady: true,
-  hasSecretQuery: true,
   endless: { with: 'index' },
 } as const
 

@@ -58,7 +58,5 @@ export const dashboardRoutes = (login: Login | undefined): readonly Route[] => {
     reply.type(typeOf(path))
     return ok(text)
   })
-  // Issuers and providers send their codes in the query.
-  const hasCode = ({ endpoint }: Route): boolean => ['GET /login', 'GET /connections/callback'].includes(endpoint)
-  return [...views.map((view): Route => (hasCode(view) ? { ...view, hasSecretQuery: true } : view)), assets]
+  return [...views, assets]
 }

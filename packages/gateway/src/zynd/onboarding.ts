@@ -33,8 +33,6 @@ export const onboardingRoutes = (): readonly Route[] => {
       served: 'local',
       // This GET has side effects, which a HEAD request must not cause.
       hasHead: false,
-      // The state in the query is the encryption secret of the key.
-      hasSecretQuery: true,
       query: onboardingQuery,
       docs: {
         summary: 'Create a developer key for the program that listens on callback_port of the caller',

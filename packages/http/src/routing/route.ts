@@ -77,8 +77,6 @@ export interface RouteRules {
   readonly hasCors?: false
   /** Answers 403 to web pages whose origin `security.cors_origins` does not list, as MCP requires. */
   readonly checksOrigin?: true
-  /** Keeps the query out of the log. */
-  readonly hasSecretQuery?: true
   readonly headers?: Readonly<Record<string, string>>
   /** Sends the failures of the inputs and of the handler in another format. */
   readonly sendFailure?: (reply: FastifyReply, failure: Failure) => FastifyReply

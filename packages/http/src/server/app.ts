@@ -104,8 +104,8 @@ export const makeApp = (context: Transport): FastifyInstance => {
   return app
 }
 
-const loggedPath = ({ url, declared }: FastifyRequest): string =>
-  withoutTokens(declared?.hasSecretQuery === true ? (url.split('?')[0] ?? '') : url)
+/** A query may have a search, a token or the code of a login. */
+const loggedPath = ({ url }: FastifyRequest): string => withoutTokens(url.split('?')[0] ?? '')
 
 const observe = (context: Transport, request: FastifyRequest, reply: FastifyReply): void => {
   const { declared } = request
