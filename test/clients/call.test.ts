@@ -270,7 +270,9 @@ test('an exposed agent is called through the relay, which gets the token and doe
   const fields = { ...detectedFields(await new UrlProbe(`${agent.url}/mcp`).read()), name: 'hidden' }
   const { tunnel, stop } = await expose([cluster.node(0).url], `${new URL(agent.url).port}/mcp`, { fields, token })
   t.after(stop)
-  await until(20_000, 'the tunnel', async () => (await call('hidden', '/api')).stdout === 'home')
+  await until(20_000, 'the tunnel', async () =>
+    /exposes only the path \/mcp/.test((await call('hidden', '/api')).stderr),
+  )
   assert.equal((await highWater('hidden', 'Oslo')).stdout, 'Oslo: 06:12\n')
   assert.equal(seen.runs, 1)
   assert.match(seen.requests[0]?.rawHeaders.join() ?? '', /token:/)

@@ -32,7 +32,18 @@ describe('an agent without a reachable port', {
     caller = { id: entry.id, authorization: `Bearer ${token}` }
     const { url } = cluster.node(0)
     const server = fileURLToPath(new URL('support/isolated-agent.ts', import.meta.url))
-    const run = [ROLLCALL, 'run', '--expose', '5000/mcp', '--registry', url, '--key', join(folder, 'agent.json')]
+    const run = [
+      ROLLCALL,
+      'run',
+      '--expose',
+      '5000',
+      '--protocol',
+      'mcp',
+      '--registry',
+      url,
+      '--key',
+      join(folder, 'agent.json'),
+    ]
     agent = await isolated(
       [process.execPath, ...run, '--name', 'tides', '--', process.execPath, server, OLDER_MCP, A2A],
       { file: join(folder, 'way-out'), port: Number(new URL(url).port), env: process.env },

@@ -1,11 +1,11 @@
-import { isJsonObject, type JsonObject, parseDeveloperId, parseHttpUrl, quoteText } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, parseDeveloperId, parseHttpUrl, quoteText, splitUrl } from '@rollcall/protocol'
 
 /** The local HTTP server of an agent. A tunnel connects to nothing else. */
 export interface ExposedPort {
   readonly host: string
   readonly port: number
   readonly origin: string
-  /** Path and query of the endpoint that the record names. Callers can reach all paths. */
+  /** Path and query of the endpoint that the record names. Callers reach only this path, and those below it. */
   readonly path: string
 }
 
@@ -22,7 +22,18 @@ export const parseExposed = (expose: number | string): ExposedPort => {
   const { scheme, host, port, origin, path, query } = url.value
   if (scheme !== 'http' || !/^(?:http:\/\/|[^/]*:\d)/i.test(text))
     throw new RangeError('invalid port to expose: expected PORT, PORT/PATH or HOST:PORT of a server without TLS')
+  const [secret] = splitUrl(origin + path + query, 'evident')?.hidden ?? []
+  if (secret !== undefined)
+    throw new RangeError(
+      `invalid port to expose: ${secret.place} looks like a secret, which the relayed address would show to every reader; remove it, and let callers send it`,
+    )
   return { host, port, origin, path: path + query }
+}
+
+/** The relay has already refused segments such as `..`, with which a path could lead out of another. */
+export const isExposed = ({ path }: ExposedPort, requested: string): boolean => {
+  const [own = '', asked = ''] = [path, requested].map((text) => text.replace(/\/?(?:\?.*)?$/s, '/'))
+  return asked.startsWith(own)
 }
 
 /**

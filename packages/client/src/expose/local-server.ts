@@ -17,7 +17,7 @@ import {
   refuse,
   rightsIn,
 } from '@rollcall/tunnel'
-import type { ExposedPort } from './exposed-port.ts'
+import { type ExposedPort, isExposed } from './exposed-port.ts'
 import { hasOwnOrigin, withoutLocalOrigin } from './local-addresses.ts'
 
 /** Shorter than servers keep an idle connection. A request on one that is closing would fail, and is never repeated. */
@@ -44,6 +44,8 @@ export class LocalServer {
     if (!readsCard && !mayCall(this.#allow, rightsIn(headers)))
       return refuse(stream, fail('forbidden', 'the agent does not allow this caller'))
     if (!path.startsWith('/')) return refuse(stream, fail('malformed', 'the target of the request is not a path'))
+    if (!readsCard && !isExposed(this.#exposed, path))
+      return refuse(stream, fail('forbidden', `the agent exposes only the path ${this.#exposed.path}`))
     const isUpgrade = headers[HEADER.upgrade] !== undefined
     const hasBody = !isUpgrade && !stream.endAfterHeaders
     const passed = endToEnd(headers, (name) => name === HEADER.upgrade || name === HEADER.scope)

@@ -20,7 +20,7 @@ import { KeptTunnel } from './kept-tunnel.ts'
 import { LocalServer } from './local-server.ts'
 
 export interface ExposeOptions {
-  /** Port of the local server, optionally with a host and the path of its endpoint: `5000`, `'5000/mcp'`, `'app:5000'`. */
+  /** Port of the local server, optionally with a host and the only path that callers reach: `5000`, `'5000/mcp'`, `'app:5000'`. */
   readonly expose: number | string
   /** Who may call: `callers` (default) for tokens with the scope `call`, handles or ids of teams, or `anyone`. */
   readonly allow?: readonly string[] | undefined

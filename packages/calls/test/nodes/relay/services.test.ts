@@ -42,6 +42,8 @@ const startService = async (t: TestContext, service: string) => {
   const { secret } = await owner.createService(service)
   const start = async (name: string, registry: string) => {
     const server = await startAgentServer(name, {
+      '/mcp/hello': (_, response) => response.end(name),
+      '/mcp/echo': ({ url, headers }, response) => response.end(JSON.stringify({ name, url, headers })),
       '/mcp': ({ headers }, response) =>
         response.setHeader('mcp-session-id', `of.${name}`).end(`${name} ${headers['mcp-session-id']}`),
     })
@@ -54,7 +56,7 @@ const startService = async (t: TestContext, service: string) => {
   }
   const instances = { a: await start('a', urls[0]), b: await start('b', urls[2]) }
   for (const relay of relays)
-    await until(20_000, 'both', async () => (await answering(`${relay}/acme/${service}`)) === 'a b')
+    await until(20_000, 'both', async () => (await answering(`${relay}/acme/${service}/mcp`)) === 'a b')
   return instances
 }
 
@@ -102,9 +104,9 @@ test('R1: look-ups, search and services show the address at the relay of the ans
   for (const path of ['/v1/services/acme/forecast', '/v1/resolve/acme/forecast'])
     assert.equal((await json(urls[0] + path)).relay_url, `${relays[0]}/acme/forecast/mcp`, path)
   const byHost = (host: string): Promise<string> =>
-    new Promise((resolve) => get(`${relays[1]}/echo`, { headers: { host } }, (answer) => resolve(text(answer))))
+    new Promise((resolve) => get(`${relays[1]}/mcp/echo`, { headers: { host } }, (answer) => resolve(text(answer))))
   const echo = JSON.parse(await byHost(host))
-  assert.deepEqual([echo.name, echo.url, echo.headers['x-forwarded-prefix']], ['a', '/echo', undefined])
+  assert.deepEqual([echo.name, echo.url, echo.headers['x-forwarded-prefix']], ['a', '/mcp/echo', undefined])
   const service = await json(`${urls[1]}/v1/services/acme/forecast`)
   assert.match(JSON.parse(await byHost(new URL(service.relay_url).host)).name, /^[ab]$/)
 })
