@@ -120,8 +120,10 @@ test('a login reaches only its origin, and its private tools need consent', asyn
     [moved.status, moved.warning],
     [200, `${at('/moved')} redirects to ${elsewhere.url}, which does not get its headers`],
   )
-  assert.deepEqual(parseHeaders(['Authorization: Bearer $TOKEN'], { TOKEN: 'made-up-token\n' }), headers)
-  for (const line of ['made-up', 'a: made-up\nb', 'a: made-up $UNSET'])
+  assert.deepEqual(parseHeaders(['Authorization: Bearer $TOKEN'], { TOKEN: 'made-up-token\n' }), {
+    authorization: `Bearer \${TOKEN}`,
+  })
+  for (const line of ['made-up', 'a: made-up $UNSET'])
     assert.throws(
       () => parseHeaders([line], {}),
       ({ message }: Error) => /header/.test(message) && !message.includes('made-up'),
@@ -152,7 +154,7 @@ test('a local server is read, and gets no secret of rollcall', async () => {
     import { McpServer } from '@modelcontextprotocol/server'
     import { serveStdio } from '@modelcontextprotocol/server/stdio'
     serveStdio(() => new McpServer({ name: process.env.ROLLCALL_SERVICE ?? process.env.NAME, version: '1' }))`
-  const options = { cwd: repoRoot, env: { NAME: 'local', ROLLCALL_SERVICE: 'secret' }, ...PATIENT }
+  const options = { cwd: repoRoot, env: { NAME: 'local', ROLLCALL_SERVICE: 'secret' }, inheritsEnv: true, ...PATIENT }
   const found = await detectStdio([process.execPath, '--input-type=module', '--eval', program], options)
   assert.deepEqual([found.cause, found.name, found.transport], ['ok', 'local', 'stdio'])
   assert.match((await detectStdio([desk.path('missing')])).cause, /^missing cannot be started/)
@@ -202,9 +204,9 @@ test('a server that is broken from the start shows why, until it is repaired', a
   await shows('active', ({ status, name }) => status === 'active' && name === 'tides')
 })
 
-test('a named entity is active although nothing answers, and gets its tools later', async () => {
+test('a named entity is down until its server answers, and gets its tools later', async () => {
   const { shows } = await started('--name', 'named', '--url', at('/later'), '--summary', 'Mine.')
-  await shows('active', ({ status, health }) => status === 'active' && /answered 404/.test(String(health?.detection)))
+  await shows('down', ({ status, health }) => status === 'inactive' && /answered 404/.test(String(health?.check)))
   routes['/later'] = tides.route
   await shows('tools', ({ name, summary, tools_count }) => `${name} ${summary} ${tools_count}` === 'named Mine. 1')
 })

@@ -156,7 +156,17 @@ const checkForwarding = async (desk: Desk, place: Place): Promise<void> => {
     ROLLCALL_REGISTRY_URL: `https://localhost:${place.port}`,
   })
   await desk.run(['keys', 'new'])
-  const agent = desk.start(['run', '--json', '--name', 'weather', '--url', 'http://127.0.0.1:5000', '--no-detect'])
+  const agent = desk.start([
+    'run',
+    '--json',
+    '--name',
+    'weather',
+    '--url',
+    'http://127.0.0.1:5000',
+    '--no-detect',
+    '--check',
+    'none',
+  ])
   await within(20_000, 'the event of the agent', readUntil(events, 'weather'))
   await agent.printed(/(?:"acked"[\s\S]*){3}/)
   assert.doesNotMatch(agent.stdout, /"closed"/)

@@ -94,7 +94,7 @@ const checkPods = async (desk: Desk, server: ApiServer, node: NodeProcess, url: 
   const forTheApiServer = join(payments.root, '/var/run/secrets/kubernetes.io/serviceaccount/token')
   assert.match(await rejectionOf(forTheApiServer), /its audience is .*; expected rollcall/)
 
-  const run = ['run', '--url', url, '--no-detect']
+  const run = ['run', '--url', url, '--no-detect', '--check', 'none']
   const refused = await desk.call(run, sales.environment)
   assert.equal(refused.code, 4, refused.stderr)
   assert.match(refused.stderr, /matches no entry of access.grants.*sub = \["system:serviceaccount:sales:default"\]/)

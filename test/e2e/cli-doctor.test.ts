@@ -61,7 +61,7 @@ const asAgent = (work: (desk: Desk, id: string) => Promise<void>): Promise<void>
   atBuiltDesk(async (desk) => {
     desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
     const { stdout } = await desk.call(['keys', 'new', '--quiet'])
-    const { code, stderr } = await desk.call(['register', '--name', 'patient', '--url', 'http://a'])
+    const { code, stderr } = await desk.call(['register', '--name', 'patient', '--url', cluster.node(0).url])
     assert.equal(code, 0, stderr)
     await work(desk, stdout.trim())
   })

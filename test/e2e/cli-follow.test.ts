@@ -20,7 +20,14 @@ const asAgent = (name: string, work: (desk: Desk, id: string) => Promise<void>):
   atBuiltDesk(async (desk) => {
     desk.environment.ROLLCALL_REGISTRY_URL = cluster.node(0).url
     await desk.call(['keys', 'new'])
-    const { code, stdout, stderr } = await desk.call(['register', '--name', name, '--url', 'http://a', '--quiet'])
+    const { code, stdout, stderr } = await desk.call([
+      'register',
+      '--name',
+      name,
+      '--url',
+      cluster.node(0).url,
+      '--quiet',
+    ])
     assert.equal(code, 0, stderr)
     await work(desk, stdout.trim())
   })

@@ -83,7 +83,9 @@ test('B4: with a token, an agent can register at a node that accepts no stranger
         if ((await fetch('${url}/v1/entities/' + process.env.ROLLCALL_ENTITY_ID)).ok) clearInterval(timer)
       }, 50)`
       const command = ['--', process.execPath, '-e', script]
-      const ran = await desk.run(['run', '--no-detect', ...profile, ...command], { ROLLCALL_ADMIN_TOKEN: token })
+      const ran = await desk.run(['run', '--no-detect', '--check', 'none', ...profile, ...command], {
+        ROLLCALL_ADMIN_TOKEN: token,
+      })
       assert.equal(ran.code, 0, ran.stderr)
     })
   }))

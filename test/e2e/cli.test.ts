@@ -104,7 +104,7 @@ test('a developer named in a registration can update and deregister the entity',
 
 test('run registers the entity, keeps it active and sends a goodbye at the end', () =>
   asAgent(async (desk, id) => {
-    const running = desk.start(['run', '--name', 'runner', '--url', 'http://a', '--no-detect'])
+    const running = desk.start(['run', '--name', 'runner', '--url', 'http://a', '--no-detect', '--check', 'none'])
     await running.printed(/^registered runner as zns:/m)
     await running.printed(/^\[heartbeat\] connected to \S+, sending a heartbeat every 1 s$/m)
     await until(5_000, 'active', async () => (await desk.call(['info', id, '--quiet'])).stdout === 'active\n')
@@ -112,7 +112,7 @@ test('run registers the entity, keeps it active and sends a goodbye at the end',
     assert.equal((await running.ended).code, 0)
     assert.equal((await desk.call(['info', id, '--quiet'])).stdout, 'inactive\n')
 
-    const unchanged = desk.start(['run'])
+    const unchanged = desk.start(['run', '--check', 'none'])
     await unchanged.printed(/connected/)
     assert.doesNotMatch(unchanged.stdout, /registered|updated/)
     unchanged.kill('SIGINT')
@@ -137,6 +137,8 @@ test('run sends beats while its command runs, and returns its output and exit co
       '--url',
       'http://a',
       '--no-detect',
+      '--check',
+      'none',
       '--',
       process.execPath,
       '-e',
@@ -153,7 +155,7 @@ test('run sends beats while its command runs, and returns its output and exit co
 test('L8a: a second run with the same key takes over, and the first stops its command and exits with 4', () =>
   asAgent(async (desk) => {
     const [only = ''] = cluster.nodes.map((node) => node.url)
-    const args = ['run', '--name', 'twin', '--url', 'http://a', '--no-detect', '--registry', only]
+    const args = ['run', '--name', 'twin', '--url', 'http://a', '--no-detect', '--check', 'none', '--registry', only]
     const first = desk.start([...args, '--', 'sleep', '60'])
     await first.printed(/connected/)
     const second = desk.start(args)
@@ -168,7 +170,7 @@ test('L8a: a second run with the same key takes over, and the first stops its co
 
 test('T1: run exits with 3 when its entity is deregistered', () =>
   asAgent(async (desk, id) => {
-    const running = desk.start(['run', '--name', 'short', '--url', 'http://a', '--no-detect'])
+    const running = desk.start(['run', '--name', 'short', '--url', 'http://a', '--no-detect', '--check', 'none'])
     await running.printed(/connected/)
     await json(desk, ['deregister', id])
     const ended = await running.ended
@@ -180,7 +182,17 @@ test('watch prints one line per event, optionally as JSON, and exits with 0', ()
   asAgent(async (desk, id) => {
     const lines = desk.start(['watch'])
     const objects = desk.start(['watch', '--entity', id, '--json'])
-    const running = desk.start(['run', '--name', 'watched', '--url', 'http://a', '--no-detect', '--quiet'])
+    const running = desk.start([
+      'run',
+      '--name',
+      'watched',
+      '--url',
+      'http://a',
+      '--no-detect',
+      '--check',
+      'none',
+      '--quiet',
+    ])
     // The streams may start after the registration, so send updates until both have received one.
     await until(60_000, 'both feeds', async () => {
       if (lines.stdout.includes(id) && objects.stdout.includes(id)) return true
@@ -263,6 +275,8 @@ test('node drain moves the sessions of a node to other nodes and requires an adm
       '--url',
       'http://a',
       '--no-detect',
+      '--check',
+      'none',
       '--registry',
       drained,
     ])

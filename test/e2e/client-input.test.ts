@@ -67,7 +67,7 @@ describe('behind a proxy', { skip }, async () => {
     ] as const) {
       await through(requests, async () => {
         const args = ['--registry', registry, '--key', desk.path(name), '--name', name, '--url', 'http://a.test']
-        const running = desk.start(['run', '--no-detect', ...args], variables())
+        const running = desk.start(['run', '--no-detect', '--check', 'none', ...args], variables())
         await running.printed(/is active/)
         running.kill('SIGTERM')
         assert.equal((await running.ended).code, 0)
@@ -85,6 +85,8 @@ describe('behind a proxy', { skip }, async () => {
       const args = [
         'run',
         '--no-detect',
+        '--check',
+        'none',
         '--registry',
         node.origin,
         '--key',
@@ -155,7 +157,7 @@ for proxy in ["ada:made-up-wrong@${proxy.address}", "http://ada:made-up/word@${p
     test('the command registers, sends heartbeats and calls', async (t) => {
       const url = `https://${agent.address}`
       const args = ['--registry', `https://${secure}`, '--key', desk.path('other'), '--name', 'other', '--url', url]
-      const running = desk.start(['run', '--no-detect', ...args], env)
+      const running = desk.start(['run', '--no-detect', '--check', 'none', ...args], env)
       t.after(() => running.kill('SIGKILL'))
       await running.printed(/is active/)
       const { code, stderr } = await desk.run(['call', 'other', '/web', '--registry', node.origin], env)

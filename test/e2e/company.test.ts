@@ -79,7 +79,6 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.match(await asPayments('service remove support/tickets'), /belongs to the team support, and this key or token/)
   assert.match(await asPayments(`run --name support/tickets --url ${origin}`), /team payments, and cannot register/)
 
-  assert.doesNotMatch(guide.programs[0].stderr, /is not checked unless/)
   assert.match(await asPayments('audit log --service payments/biling'), /no changes under the name payments\/biling/)
   assert.match(await asPayments('info payments/billing'), /^owner +payments \(zns:dev:/m)
 

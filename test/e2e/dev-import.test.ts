@@ -146,7 +146,7 @@ test('a restricted server that fails shows why, and is offered once it works; a 
   atBuiltDesk(async (desk) => {
     const mcpServers = {
       notes: { ...BY_HAND, env: { DESCRIPTION_FILE: desk.path('description') }, disabledTools: ['empty'] },
-      plain: BY_HAND,
+      plain: { ...BY_HAND, env: { TELLS_ENV: 'yes' } },
       pasted: {
         url: `http://127.0.0.1:${await freePort()}/mcp`,
         headers: { Authorization: 'Bearer …' },
@@ -154,8 +154,16 @@ test('a restricted server that fails shows why, and is offered once it works; a 
       },
     }
     write(desk, '.cursor/mcp.json', { mcpServers })
+    desk.environment.CLOUD_KEY = 'of-the-cloud'
     await trying(desk, '.cursor/mcp.json', async ({ dev, model, answers }) => {
-      assert.match(dev.stdout, /notes does not work: .*code 1.*\| Error: ENOENT/s)
+      assert.match(dev.stdout, /notes does not work: .*code 1.*\| Error: ENOENT.*it does not inherit CLOUD_KEY/s)
+      await answers('plain:about')
+      assert.deepEqual(Object.keys(JSON.parse(await model.text('plain:env'))).sort(), [
+        'HOME',
+        'PATH',
+        'ROLLCALL_RUN_ID',
+        'TELLS_ENV',
+      ])
       assert.match(dev.stdout + dev.stderr, /pasted\b.*(?:left out|does not work)/)
       write(desk, 'description', 'Tells its process.')
       await dev.printed(/"notes": /, 120_000)

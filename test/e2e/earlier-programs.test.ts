@@ -114,25 +114,18 @@ print(outcome(lambda: client.ensure("python", entity_url="${withPassword(passwor
   }),
 )
 
-test('run restarts with a stored URL that has a password, and refuses a new password', (t) =>
+test('run restarts with a stored URL that has a password', (t) =>
   atBuiltDesk(async (desk) => {
-    const run = (password: string): string[] => [
-      ...['run', '--registry', url, '--name', 'wrapped', '--url', withPassword(password), '--drain', '0'],
-      ...['--', 'sleep', '600'],
-    ]
-    assert.equal((await desk.call(run('made-up-word'))).code, 2, 'a new key has no stored URL')
     await desk.call(['register', '--registry', url, '--name', 'wrapped', '--url', `http://127.0.0.1:${port}`])
     const key = await readKeyFile(desk.path('.rollcall/key.json'))
     const signer = nobleSigner(key.ok ? key.value.seed : assert.fail(key.message))
     const owner = new RollcallClient({ registries: [url], signer })
     await asEarlierNode(t, () => owner.ensure({ entity_url: withPassword('made-up-word') }))
-    const running = desk.start(run('made-up-word'))
+    const args = ['--registry', url, '--name', 'wrapped', '--url', withPassword('made-up-word'), '--drain', '0']
+    const running = desk.start(['run', ...args, '--', 'sleep', '600'])
     await running.printed(/is active/)
     running.kill('SIGTERM')
-    const [ended, refused] = [await running.ended, await desk.start(run('made-up-too')).ended]
-    assert.equal(refused.code, 4)
-    assert.match(refused.stderr, /has a user name or password/)
-    assert.doesNotMatch(JSON.stringify([ended, refused]), /made-up/)
+    assert.doesNotMatch(JSON.stringify(await running.ended), /made-up/)
   }))
 
 test('V2: a value of another type in a field that release 0.1.0 ignored is named in a warning', async () => {

@@ -53,7 +53,18 @@ test('instances of the command and both clients run, return after their expiry, 
   const variables = { ROLLCALL_SERVICE: secret, ROLLCALL_REGISTRY_URL: cluster.node(0).url, HOME: desk.path('empty') }
   const script = 'echo "$ROLLCALL_NAME [$ROLLCALL_SERVICE]"; exec sleep 600'
   const command = desk.start(
-    [...documented('run').slice(0, -2), '--no-detect', '--drain', '0', '--', 'sh', '-c', script],
+    [
+      ...documented('run').slice(0, -2),
+      '--no-detect',
+      '--check',
+      `${cluster.node(0).url}/health`,
+      '--drain',
+      '0',
+      '--',
+      'sh',
+      '-c',
+      script,
+    ],
     variables,
   )
   const typescript = new Running(
@@ -95,7 +106,7 @@ test('instances of the command and both clients run, return after their expiry, 
   assert.equal(existsSync(desk.path('empty')), false, 'no file is written')
 
   const refusal = async (ROLLCALL_SERVICE: string) =>
-    (await desk.call(['run', '--url', 'http://a.test', '--no-detect'], { ROLLCALL_SERVICE })).stderr
+    (await desk.call(['run', '--url', 'http://a.test', '--no-detect', '--check', 'none'], { ROLLCALL_SERVICE })).stderr
   assert.match(await refusal(secret), /^rollcall: secret_revoked: /)
   assert.match(await refusal(next.slice(0, -1)), /^rollcall: usage: invalid ROLLCALL_SERVICE: [^_]*incomplete[^_]*$/)
   assert.match(await refusal(''), /ROLLCALL_SERVICE is empty/)
@@ -150,7 +161,19 @@ services.set_expiry("gone", 7200)
 services.remove("gone")
 print([one["name"] for one in services.list() if one["name"] in ("mail", "gone")], secret)`)
   assert.match(printed, /^secret_revoked: .*\nstopped\nexited\n\['mail'\] rcs_/)
-  const args = ['run', '--url', 'http://a.test', '--no-detect', '--version', '3', '--', 'sleep', '600']
+  const args = [
+    'run',
+    '--url',
+    'http://a.test',
+    '--no-detect',
+    '--check',
+    'none',
+    '--version',
+    '3',
+    '--',
+    'sleep',
+    '600',
+  ]
   const running = desk.start(args, { ROLLCALL_SERVICE: secretIn(printed) })
   await running.printed(/is active/)
   running.kill('SIGHUP')

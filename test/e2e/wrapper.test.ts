@@ -15,16 +15,7 @@ const cluster = await Cluster.start(1)
 after(() => cluster.stop())
 const { url } = cluster.node(0)
 
-const runArgs = (name: string): string[] => [
-  'run',
-  '--registry',
-  url,
-  '--name',
-  name,
-  '--url',
-  'http://a.test',
-  '--no-detect',
-]
+const runArgs = (name: string): string[] => ['run', '--registry', url, '--name', name, '--url', url, '--no-detect']
 const statusAt = async (desk: Desk): Promise<string> =>
   (await desk.call(['info', '-q', '--registry', url])).stdout.trim()
 
@@ -180,12 +171,6 @@ test('a command whose first check fails is shown as starting, and nothing as sto
     } finally {
       server.close()
     }
-  }))
-
-test('a URL that nothing checks is pointed out', () =>
-  atBuiltDesk(async (desk) => {
-    const { stderr } = await desk.run(['run', '--registry', url, '--name', 'plain', '--url', url, '--', 'true'])
-    assert.match(stderr, /is not checked unless .*--check auto/)
   }))
 
 test('with --foreground the command can open its terminal', () =>

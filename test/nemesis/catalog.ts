@@ -52,6 +52,8 @@ export const startCatalog = async ({ nodes, program, folder, recorder, random })
     '--url',
     'http://127.0.0.2:9',
     '--no-detect',
+    '--check',
+    `${web.url}/stranger`,
   ]
   start('stranger', [...stranger, '--', 'sleep', 'infinity'])
 

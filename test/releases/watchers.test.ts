@@ -51,14 +51,17 @@ test('a fleet and single runs of the release keep their ids, records and history
       ['--docker', ...fleetKey],
       ['--url', `${servers.url}/mcp/bare`],
       ['--name', 'named', '--url', `${servers.url}/mcp/named`, '--summary', 'Mine.', '--key', desk.path('named.json')],
+      ['--url', `${servers.url.replace('http://127.0.0.1', '0.0.0.0')}/mcp/spelled?version=1`],
+      ['--url', `${servers.url}/web`, '--check', '/health', '--key', desk.path('unnamed.json')],
+      ['--name', 'unread', '--url', `${servers.url}/mcp/unread`, '--no-detect', '--key', desk.path('unread.json')],
       ['--stdio', '--', process.execPath, '--input-type=module', '--eval', LOCAL],
     ].map((args) => ['run', ...args])
 
     const listed = async (runs: readonly Running[]) => {
-      const { value } = await until(60_000, 'nine entries with their tools', async () => {
+      const { value } = await until(60_000, 'twelve entries with their tools', async () => {
         const { results } = await client.search({ status: 'any', limit: 100 })
-        const isDone = results.length >= 9 && results.every(({ status }) => status === 'active')
-        return isDone && results.filter(({ tools_count }) => tools_count).length === 6 && results
+        const isDone = results.length >= 12 && results.every(({ status }) => status === 'active')
+        return isDone && results.filter(({ tools_count }) => tools_count).length === 7 && results
       })
       for (const run of runs) run.kill('SIGTERM')
       for (const { ended } of runs) assert.equal((await ended).code, 0)
@@ -81,4 +84,50 @@ test('a fleet and single runs of the release keep their ids, records and history
       }),
     )
     assert.deepEqual(await listed(commands.map((args) => desk.start(args))), before)
+  }))
+
+test('a key that the release has published leaves the record, its id stays, and doctor names it until it is replaced', (t) =>
+  atBuiltDesk(async (desk) => {
+    const [release, cluster, servers] = await Promise.all([builtRelease(), Cluster.start(1), new ManyServers().start()])
+    t.after(() => Promise.all([cluster.stop(), servers.stop()]))
+    const client = new RollcallClient({ registries: [cluster.node(0).url] })
+    Object.assign(desk.environment, { ROLLCALL_REGISTRY_URL: cluster.node(0).url, KEY: 'made-up-key-1' })
+    const url = `${servers.url}/mcp/tides`
+    writeFileSync(desk.path('services.json'), JSON.stringify({ services: { tides: `${url}?api_key=\${KEY}` } }))
+    const fleet = ['run', '--file', desk.path('services.json'), '--key', desk.path('fleet.json')]
+    const commands = [fleet, ['run', '--url', `${url}?api_key=made-up-key-1`]]
+    const idsWith = async (runs: readonly Running[], listed: string) => {
+      const { value } = await until(60_000, listed, async () => {
+        const { results } = await client.search({ status: 'active' })
+        return results.length === runs.length && results.every(({ entity_url: one }) => one === listed) && results
+      })
+      for (const run of runs) run.kill('SIGTERM')
+      await Promise.all(runs.map(({ ended }) => ended))
+      return value.map(({ entity_id: id }) => id).sort()
+    }
+    const doctor = async (...words: string[]) => (await desk.call(['doctor', ...words])).stdout
+    const old = commands.map((args) => spawn(process.execPath, [release, ...args], { env: desk.environment }))
+    for (const child of old) killWithThisProcess(child)
+    const ids = await idsWith(
+      old.map((child) => new Running(child)),
+      `${url}?api_key=made-up-key-1`,
+    )
+    const report = await doctor()
+    assert.match(report, /fail +secrets +a key was published: .*tides \(the parameter api_key of entity_url\)/)
+    assert.doesNotMatch(report + (await doctor('tides')), /made-up/)
+
+    assert.deepEqual(
+      await idsWith(
+        commands.map((args) => desk.start(args)),
+        url,
+      ),
+      ids,
+    )
+    const restarted = desk.start(fleet)
+    await restarted.printed(/tides: its key was published/)
+    restarted.kill('SIGTERM')
+    await restarted.ended
+    for (const id of ids) assert.match(await doctor(id), /fail +secrets .*an earlier URL, whose key is still in use/)
+    desk.start(fleet, { KEY: 'made-up-key-2' })
+    await until(60_000, 'the new key', async () => !/secrets/.test(await doctor('tides')))
   }))

@@ -50,7 +50,6 @@ const SOURCES = {
 
 const CASES = {
   start: async ({ sees }) => {
-    // An entity with a name of its own is registered at once, and its description follows.
     const isDescribed = (entity) => isActive(entity) && entity.tools_count !== undefined
     const { tools_count: tools, transport, version, health } = await sees(isDescribed)
     assert.deepEqual([tools, transport, version, health], [1, 'streamable-http', '1', { check: 'ok' }])

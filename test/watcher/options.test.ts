@@ -68,12 +68,12 @@ describe('options of run', { concurrency: 3 }, () => {
 
   test('one entity warns of each option that the others leave without effect', async () => {
     const idle = ['--drain', '1s', '--foreground', '--timeout', '1s', '--refresh', '1m', '--publish-private-tools']
-    assert.deepEqual(await warningsOf(['--name', 'idle', '--url', url, '--no-detect', ...idle]), [
+    assert.deepEqual(await warningsOf(['--name', 'idle', '--url', url, '--no-detect', '--check', 'none', ...idle]), [
       '--drain has no effect: there is no command after --',
       '--foreground has no effect: there is no command after --',
-      '--timeout has no effect: --no-detect sends no request without --check',
-      '--refresh has no effect: --no-detect reads no tools',
-      '--publish-private-tools has no effect: --no-detect reads no tools',
+      '--timeout has no effect: nothing is checked or read',
+      '--refresh has no effect: detection is off',
+      '--publish-private-tools has no effect: detection is off',
     ])
   })
 

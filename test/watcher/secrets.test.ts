@@ -1,85 +1,85 @@
 /** What a watcher that runs as a process does with the secrets that it holds, and with its output. */
 import assert from 'node:assert/strict'
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
+import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { accountAt, WHOAMI } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { BY_HAND } from '../../packages/calls/test/nodes/support/servers.ts'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 
-const { cluster, a, b, payments, support, callable, byHand } = await company(['limits.reads_per_address_per_minute=0'])
+const { cluster, a, b, payments, support, callable } = await company(['limits.reads_per_address_per_minute=0'])
 const [owner, sam] = [accountAt(b.url, payments), accountAt(b.url, support)]
 const doctor = async (name, token = payments) =>
-  (await cluster.command(`doctor payments/${name}`, { ROLLCALL_TOKEN: token })).stderr
+  (await cluster.command(`doctor payments/${name}`, { ROLLCALL_TOKEN: token })).stdout
 const keyed = (name) => ({ name, ...WHOAMI, env: { KEY: `\${caller.secret}` } })
 
-const start = (desk, services, { env, words = [], defaults } = {}) => {
+const start = (desk, services, { env, words = [] } = {}) => {
   writeFileSync(desk.path('team.token'), payments, { mode: 0o600 })
-  writeFileSync(desk.path('services.json'), JSON.stringify({ defaults: { callable: true, ...defaults }, services }))
+  writeFileSync(desk.path('services.json'), JSON.stringify({ defaults: { callable: true }, services }))
   const run = ['run', '--start', '--file', desk.path('services.json'), '--key', desk.path('key'), '--registry', a.url]
   return desk.start([...run, ...words], { ROLLCALL_TOKEN_FILE: desk.path('team.token'), ...env })
 }
 
-test('R16: with inherit_env: false a server gets only its own secrets, and without it the watcher and doctor name the others', () =>
+test('a local server gets only what its entry names, from a file and with --stdio, unless it inherits by name', () =>
   atBuiltDesk(async (desk) => {
     const telling = { ...BY_HAND, env: { TELLS_ENV: 'yes', OWN: `\${NOTES_TOKEN}` } }
+    const env = {
+      CLOUD_KEY: 'of-the-cloud-1',
+      NOTES_TOKEN: 'of-the-notes-2',
+      no_proxy: '127.0.0.1',
+      ALL_PROXY: 'socks5://ada:of-the-proxy-3@127.0.0.1:1',
+    }
     const services = [
-      { name: 'ledger', url: (await byHand()).url, headers: { Authorization: `Bearer \${LEDGER_TOKEN}` } },
       { name: 'closed', ...telling },
       { name: 'open', ...telling, inherit_env: true },
     ]
-    const env = { LEDGER_TOKEN: 'of-the-ledger-1', NOTES_TOKEN: 'of-the-notes-2', no_proxy: '127.0.0.1' }
-    const watcher = start(desk, services, { env, defaults: { inherit_env: false } })
-    for (const { name } of services) await callable(`${name}:about`)
-    const { LEDGER_TOKEN, OWN, PATH, no_proxy } = JSON.parse(await sam.call('closed:env'))
-    assert.deepEqual([LEDGER_TOKEN, OWN, PATH, no_proxy], [undefined, env.NOTES_TOKEN, process.env.PATH, env.no_proxy])
-    assert.match(await sam.call('open:env'), /of-the-ledger-1/)
-    for (const told of [watcher.stderr, await doctor('open'), await doctor('ledger')]) {
-      assert.match(told, /server open inherits LEDGER_TOKEN of ledger from its watcher/)
-      assert.doesNotMatch(told, /server closed|of-the-ledger/)
+    start(desk, services, { env })
+    const single = ['run', '--registry', a.url, '--stdio', '--callable', '--env', 'TELLS_ENV=yes']
+    const command = ['--env', `OWN=\${NOTES_TOKEN}`, '--', BY_HAND.command, ...BY_HAND.args]
+    desk.start([...single, '--name', 'one-closed', ...command], { ...env, ROLLCALL_TOKEN: payments })
+    desk.start([...single, '--name', 'one-open', '--inherit-env', ...command], { ...env, ROLLCALL_TOKEN: payments })
+    for (const name of ['closed', 'open', 'one-closed', 'one-open']) {
+      await callable(`${name}:about`)
+      const { ROLLCALL_RUN_ID: _, ...got } = JSON.parse(await sam.call(`${name}:env`))
+      const own = { ...desk.environment, no_proxy: env.no_proxy, TELLS_ENV: 'yes', OWN: env.NOTES_TOKEN }
+      assert.deepEqual(got, name.endsWith('open') ? { ...own, ...env } : own, name)
     }
-    assert.doesNotMatch((await doctor('open', support)) + (await doctor('closed')), /LEDGER_TOKEN/)
   }))
 
-test('doctor tells a service of its own exposed secrets, and not of those of a third service', () =>
+test('only the log of the watcher names the variables that a failing server does not inherit', () =>
   atBuiltDesk(async (desk) => {
-    const { url } = await byHand()
-    const services = [
-      { name: 'mail', url, headers: { Authorization: `Bearer \${MAIL_TOKEN}` } },
-      { name: 'wiki', url, headers: { Authorization: `Bearer \${WIKI_TOKEN}` } },
-      { name: 'shell', ...BY_HAND },
-    ]
-    start(desk, services, { env: { MAIL_TOKEN: 'of-the-mail-1', WIKI_TOKEN: 'of-the-wiki-2' } })
-    for (const { name } of services) await callable(`${name}:about`)
-    assert.match(await doctor('shell'), /inherits MAIL_TOKEN of mail, WIKI_TOKEN of wiki from/)
-    assert.match(await doctor('mail'), /inherits MAIL_TOKEN of mail from/)
+    const needy = { name: 'needy', command: process.execPath, args: ['-e', 'process.exit(3)'], env: { GIVEN: 'x' } }
+    const watcher = start(desk, [needy], { env: { AREA: 'north', GIVEN: 'y', STRIPE_KEY: 'of-stripe-1' } })
+    await watcher.printed(/^rollcall: needy: .* name that in env; it does not inherit STRIPE_KEY, AREA$/m)
+    const shown = await eventually('the failure', async () => {
+      const text = JSON.stringify(await owner.ask('GET', '/v1/services/payments/needy'))
+      return text.includes('exited with code 3') && text
+    })
+    assert.doesNotMatch(shown, /STRIPE|AREA/)
+    assert.doesNotMatch(watcher.stdout + watcher.stderr, /of-stripe|north/)
   }))
 
-test("the watcher and doctor warn of a server whose arguments cover the token's file or the saved logins", () =>
+test('R13: a server that is given a folder with secrets of the watcher takes no call until it gets a narrower one', () =>
   atBuiltDesk(async (desk) => {
     mkdirSync(desk.path('team'))
-    symlinkSync(desk.home, desk.path('team', 'up'))
-    const folders = { dot: '.', home: '~', linked: '--root=team/up', narrow: 'team' }
-    const services = Object.entries(folders).map(([name, folder]) => ({
-      name,
-      ...BY_HAND,
-      args: [...BY_HAND.args, folder],
-      cwd: desk.home,
-    }))
-    const watcher = start(desk, [...services, keyed('tickets')])
-    await callable('dot:about')
-    const warned = [...watcher.stderr.matchAll(/server (\w+) is given .* read (.*) at /g)].map(
-      ([, name, what]) => `${name}: ${what}`,
+    const rootedAt = (folder) => [{ name: 'files', ...BY_HAND, args: [...BY_HAND.args, folder], cwd: desk.home }]
+    const watcher = start(desk, rootedAt('.'))
+    await watcher.printed(/files: it is not offered: it is given .*, so its callers could read the token's file at /)
+    const { calls } = await eventually('the obstacle', async () => {
+      const service = await sam.ask('GET', '/v1/services/payments/files')
+      return service.calls?.reason === 'reads_secrets' && service
+    })
+    assert.ok(!JSON.stringify(calls).includes(desk.home), 'readers learn no path')
+    assert.match(JSON.stringify(await sam.call('files:empty')), /could read the secrets of its watcher/)
+    assert.match(await doctor('files'), /not callable: .*secrets of its watcher.*\n.*narrower folder/)
+    writeFileSync(
+      desk.path('services.json'),
+      JSON.stringify({ defaults: { callable: true }, services: rootedAt('team') }),
     )
-    assert.deepEqual(
-      warned,
-      ['dot', 'home', 'linked'].flatMap((name) => [
-        `${name}: the token's file`,
-        `${name}: the saved logins`,
-        `${name}: the watcher's key`,
-      ]),
-    )
-    assert.match(await doctor('dot'), /the token's file.*the saved logins/s)
+    await callable('files:about')
+    assert.equal(await sam.call('files:empty'), 'emptied live')
   }))
 
 test('a key converts the saved logins, and a wrong or missing one changes nothing', () =>
@@ -130,3 +130,15 @@ test('the stack trace of a server keeps its path, and the watcher outlives the r
     for (let count = 0; count < 5; count++) assert.equal(await sam.call('unread:empty'), 'emptied live')
     assert.equal(watcher.hasEnded, false)
   }))
+
+test('doctor names a key that the URL of a record shows, and not its value', async () => {
+  const token = await cluster.mint('--scope search,register')
+  const client = new RollcallClient({ registries: [a.url], token, signer: nativeSigner(generateSeed()) })
+  const { entity_id: id } = await client.register({ name: 'leaky', entity_url: `${a.url}/mcp?api_key=made-up-key` })
+  for (const words of ['doctor', `doctor ${id}`]) {
+    const { code, stdout } = await cluster.command(words, { ROLLCALL_TOKEN: payments, ROLLCALL_REGISTRY_URL: a.url })
+    assert.match(stdout, /fail +secrets +a key was published: leaky \(the parameter api_key of entity_url\)/)
+    assert.doesNotMatch(stdout, /made-up/)
+    assert.notEqual(code, 0)
+  }
+})

@@ -54,6 +54,11 @@ const REPORTED: Readonly<Record<OfOwner, readonly [cause: string, remedy: (watch
     'its server fails to start, so only sessions that are already open work',
     (watcher) => `Read the output of the server in the log of ${watcher}.`,
   ],
+  reads_secrets: [
+    'its server is given a path that has secrets of its watcher, which callers could then read',
+    (watcher) =>
+      `Give the server a narrower folder, or move the secrets out of that one. The log of ${watcher} names both paths.`,
+  ],
   no_answer: [
     'its check passes, but its server does not answer as an MCP server',
     (watcher) => `Read the log of ${watcher}, and that of the server.`,

@@ -268,6 +268,8 @@ describe('run without a registry', () => {
         '--url',
         'http://a',
         '--no-detect',
+        '--check',
+        'none',
         '--registry',
         await nowhere(),
       ])
@@ -279,7 +281,19 @@ describe('run without a registry', () => {
   test('still runs the wrapped command, and exits with its code', () =>
     atDesk(async (desk) => {
       await desk.call(['keys', 'new'])
-      const args = ['run', '--name', 'a', '--url', 'http://a', '--no-detect', '--registry', await nowhere(), '--']
+      const args = [
+        'run',
+        '--name',
+        'a',
+        '--url',
+        'http://a',
+        '--no-detect',
+        '--check',
+        'none',
+        '--registry',
+        await nowhere(),
+        '--',
+      ]
       const ended = await desk.run([...args, 'sh', '-c', 'echo "$0 $1"; exit 7', '--quiet', '--json'])
       assert.equal(ended.stdout, '--quiet --json\n', 'only the output of the command')
       assert.equal(ended.code, 7)
@@ -291,7 +305,19 @@ describe('run without a registry', () => {
       await desk.call(['keys', 'new'])
       const script =
         "process.on('SIGTERM', () => { console.log('stopped'); process.exit(3) }); setInterval(() => {}, 1000); console.log('up')"
-      const args = ['run', '--name', 'a', '--url', 'http://a', '--no-detect', '--registry', await nowhere(), '--']
+      const args = [
+        'run',
+        '--name',
+        'a',
+        '--url',
+        'http://a',
+        '--no-detect',
+        '--check',
+        'none',
+        '--registry',
+        await nowhere(),
+        '--',
+      ]
       const running = desk.start([...args, process.execPath, '-e', script])
       await running.printed(/^up$/m)
       running.kill('SIGTERM')

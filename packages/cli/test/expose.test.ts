@@ -21,7 +21,7 @@ test('--expose and --allow name what is wrong with them', async () => {
     [{ expose: 'https://app:5000' }, /without TLS/],
     [{ expose: '5000', url: 'https://agent.example' }, /omit --url/],
     [{ expose: '5000', allow: [''] }, /--allow is empty/],
-    [{ allow: ['anyone'] }, /--allow needs --expose/],
+    [{ expose: '5000/mcp?api_key=made-up' }, /the parameter api_key looks like a secret/],
   ] as const)
     await assert.rejects(exposedUrl(options), message)
 })

@@ -155,3 +155,21 @@ test('an import adds to a file, and an invalid source changes nothing', () =>
       assert.match(stderr, expected)
     }
   }))
+
+test('with --start, a local server gets only the variables that its entry names, and one that fails learns the others', () =>
+  atDesk(async (desk) => {
+    const tells = `require('fs').writeFileSync(process.argv[1], Object.keys(process.env).sort().join())`
+    const entry = { command: process.execPath, args: ['-e', tells, desk.path('names')], env: { OWN: 'hush' } }
+    Object.assign(desk.environment, { CLOUD_KEY: 'hush', PASSED: 'hush' })
+    const { report } = await imported(
+      desk,
+      'mcp.json',
+      { mcpServers: { a: { ...entry, env_vars: ['PASSED'] } } },
+      '--start',
+    )
+    assert.match(
+      readFileSync(desk.path('names'), 'utf8'),
+      /^HOME,(?:LOGNAME,)?OWN,PASSED,PATH,ROLLCALL_RUN_ID(?:,SHELL)?(?:,TERM)?(?:,USER)?$/,
+    )
+    assert.match(report, /^a: if it needs an environment variable, .* it does not inherit CLOUD_KEY$/m)
+  }))

@@ -4,7 +4,7 @@
  * The file is in the data directory. For each of its URLs, the node also leaves the path of that directory in
  * `~/.rollcall/nodes`, so that a command finds it from any folder.
  */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseJsonObject, textsIn } from '@rollcall/protocol'
 import { replaceFileSync } from './whole-file.ts'
@@ -20,8 +20,9 @@ export interface NodeToken {
 const OWNER_ONLY = 0o600
 const OWNER_ONLY_FOLDER = 0o700
 
-const pointerOf = (home: string, origin: string): string =>
-  join(home, '.rollcall', 'nodes', origin.replace(/[^\w.]+/g, '-'))
+const pointersIn = (home: string): string => join(home, '.rollcall', 'nodes')
+
+const pointerOf = (home: string, origin: string): string => join(pointersIn(home), origin.replace(/[^\w.]+/g, '-'))
 
 /** Returns the function that deletes the file. */
 export const saveNodeToken = (dataDir: string, saved: NodeToken): (() => void) => {
@@ -52,10 +53,19 @@ export const findNodeToken = (url: string, home: string, dataDir: string): strin
   return undefined
 }
 
+/** Returns the data directories of the nodes that this user runs. */
+export const nodeDataFolders = (home: string): readonly string[] => {
+  const folder = pointersIn(home)
+  const names = ifReadable(() => readdirSync(folder)) ?? []
+  return [...new Set(names.flatMap((name) => textIfReadable(join(folder, name)) || []))]
+}
+
+const textIfReadable = (path: string): string | undefined => ifReadable(() => readFileSync(path, 'utf8'))
+
 /** Most machines run no node, and the files of one belong to its user. */
-const textIfReadable = (path: string): string | undefined => {
+const ifReadable = <T>(read: () => T): T | undefined => {
   try {
-    return readFileSync(path, 'utf8')
+    return read()
   } catch (error) {
     if (error instanceof Error && 'code' in error) return undefined
     throw error

@@ -53,7 +53,7 @@ export interface Callable extends JsonObject {
 }
 
 export type CallObstacle =
-  'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer' | 'no_start'
+  'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer' | 'no_start' | 'reads_secrets'
 
 const FLAGS = ['resources', 'roots', 'address', 'envelope', 'agent']
 

@@ -72,8 +72,8 @@ export interface ServedEntry {
   trouble(): string | undefined
   /** The server shows its tools only to the login of its owner, who has not published them. Undefined until that is known. */
   hasPrivateTools(): boolean | undefined
-  /** Names the secrets that its server can read, or that others can read of it. Only its team may learn that. */
-  exposures(): readonly string[]
+  /** Its server is given a path that has secrets of the watcher. */
+  readsSecrets(): boolean
   /** So that its team has a log which no node can lose. */
   onCall(call: WatcherCall): void
 }
@@ -82,6 +82,7 @@ const NAME_CHARS_MAX = 200
 /** A restart that takes longer goes on after its answer. */
 const RESTART_ANSWER_MS = 10_000
 const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
+const READS_SECRETS = fail('forbidden', 'its server could read the secrets of its watcher, so it is not offered')
 const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
 
 export class ServedInstance {
@@ -135,10 +136,6 @@ export class ServedInstance {
       sessions: sessions.length,
       running_calls: sessions.reduce((sum, { state }) => sum + (state.phase === 'ended' ? 0 : state.calls), 0),
     }
-  }
-
-  get exposures(): readonly string[] {
-    return this.#entry.exposures()
   }
 
   stop(): Promise<void> {
@@ -226,6 +223,7 @@ export class ServedInstance {
   #offered(): Offer | Failure {
     const target = this.#entry.target()
     if (target.callable === undefined || !this.#entry.isOffered()) return NOT_CALLABLE
+    if (this.#entry.readsSecrets()) return READS_SECRETS
     return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as Offer)
   }
 

@@ -1,6 +1,6 @@
 /** Takes the secrets and the private address of an owner out of texts that others get. */
 import type { Failure } from '@rollcall/protocol'
-import { dialable, hideSecrets, namedSecrets, publishable } from '@rollcall/upstream'
+import { dialable, hiddenInUrl, hideSecrets, namedSecrets, publishable } from '@rollcall/upstream'
 import type { ServedTarget } from './types.ts'
 
 export const withoutOwnersSecrets = (text: string, target: ServedTarget): string => {
@@ -13,15 +13,23 @@ export const published = (failure: Failure, target: ServedTarget): Failure => ({
   message: publishable(withoutOwnersSecrets(failure.message, target), target),
 })
 
-/** Causes are published, and the path of a private address may be a secret. */
-export const withoutAddress = (text: string, { address, check, fields, self, callable }: ServedTarget): string => {
-  const urls = self === undefined ? [address, typeof check === 'object' ? check.url : undefined] : []
-  const hidden = urls.flatMap((url) => (url === undefined || url === fields.entity_url ? [] : [new URL(dialable(url))]))
+/** Causes are published, and the path or the query of a private address may be a secret. */
+export const withoutAddress = (text: string, { address, check, fields, callable }: ServedTarget): string => {
+  const listed = fields.entity_url && URL.canParse(fields.entity_url) ? new URL(dialable(fields.entity_url)) : undefined
+  const urls = [address, typeof check === 'object' ? check.url : undefined].flatMap((url) =>
+    url === undefined || url === fields.entity_url ? [] : [url],
+  )
+  const hidden = urls
+    .map((url) => new URL(dialable(url)))
+    .filter(({ origin, pathname }) => origin !== listed?.origin || pathname !== listed.pathname)
   // A cause may have only the start of a long URL, a redirect may repeat the path, and a server may quote it alone.
   const rest = text.replace(/(?<=\/\/([^\s/]+))\/\S+/g, (path, host: string) =>
     hidden.some((url) => isLike(url, host, path)) ? '/…' : path,
   )
-  const shown = hidden.reduce((all, { pathname }) => (pathname.length > 1 ? all.replaceAll(pathname, '/…') : all), rest)
+  const shown = hideSecrets(
+    hidden.reduce((all, { pathname }) => (pathname.length > 1 ? all.replaceAll(pathname, '/…') : all), rest),
+    urls.flatMap(hiddenInUrl),
+  )
   return callable === undefined || fields.entity_url ? shown : hidden.reduce(withoutHost, shown)
 }
 

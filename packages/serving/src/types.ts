@@ -25,7 +25,6 @@ export interface ServedTarget {
   readonly forCallers?: ForCallers | undefined
   readonly oauth?: OAuthOptions | undefined
   readonly timeoutMs?: number | undefined
-  readonly self?: object | undefined
 }
 
 export interface OAuthOptions {

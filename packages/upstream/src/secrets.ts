@@ -1,6 +1,7 @@
-/** A local server may repeat its arguments or variables, as in the default of a parameter. Records reach every reader. */
-import { cutText } from '@rollcall/protocol'
-import type { Environment, RequestOptions } from './types.ts'
+/** A server may repeat its arguments, variables or keys, as in the default of a parameter. Records reach every reader. */
+import { unescape as unescaped } from 'node:querystring'
+import { cutText, isSecretName, looksRandom, splitUrl } from '@rollcall/protocol'
+import type { Environment, HeaderMap, RequestOptions } from './types.ts'
 
 /** Such as `eu-central-1` and `gpt-4o-mini`, which a schema may offer as a choice. */
 const isPlainName = (text: string): boolean =>
@@ -12,11 +13,6 @@ export const likelySecrets = (command: readonly string[], variables: Environment
     (text = '') => (text.length >= 12 && /\d/.test(text) && (named.includes(text) || !isPlainName(text)) ? [text] : []),
   )
 }
-
-export const isSecretName = (name: string): boolean =>
-  /secret|passw|passphrase|credential|api_?key|(?:^|[^a-z])(?:\w*token|key|pat|pwd|pass|auth|authorization|bearer|cookie|sig|signature|dsn|jwt)$/i.test(
-    name.replace(/([a-z])([A-Z])/g, '$1_$2'),
-  )
 
 /** For logs and errors. A password may be a plain word such as `postgres`, which a description has to keep. */
 export const namedSecrets = (command: readonly string[] = [], variables: Environment = {}): readonly string[] => {
@@ -35,6 +31,41 @@ export const headerSecrets = (headers: Readonly<Record<string, string>>): readon
     .filter(([name]) => name.toLowerCase() !== 'host')
     .flatMap(([, value]) => [value, ...value.split(/[\s;,=]+/).filter((part) => part.length > 7)])
     .filter(Boolean)
+
+/** A shorter value, such as `true`, would hide ordinary words. */
+const KEY_CHARS_MIN = 8
+
+/** Returns the forms in which a server may repeat a part of its URL. */
+const spellingsOf = (part: string): readonly string[] => [
+  ...new Set([part, unescaped(part), encodeURI(part.toWellFormed())]),
+]
+
+/** Returns all values that a URL hides. They are for causes and errors, which can spare an ordinary word. */
+export const hiddenInUrl = (url: string): readonly string[] =>
+  (splitUrl(url)?.hidden ?? []).flatMap(({ value }) => (value.length >= 4 ? spellingsOf(value) : []))
+
+/**
+ * Returns the keys in the URLs and headers of a server, which it may repeat in its description. Unlike `hiddenInUrl`, it leaves out
+ * values such as the `production` of `?env=production`, which a description has to keep.
+ * @param known values that are secret wherever they stand.
+ */
+export const likelyKeys = (
+  urls: readonly string[],
+  headers: HeaderMap,
+  known: readonly string[],
+): readonly string[] => {
+  const isKey = (name: string, value: string): boolean =>
+    isSecretName(name) || (/\d/.test(value) && !isPlainName(value)) || /^[^\W_]{24,}$/.test(value)
+  const inUrls = urls
+    .flatMap((url) => splitUrl(url)?.hidden ?? [])
+    .filter(({ name, value }) => name === undefined || isKey(name, value))
+  const inHeaders = Object.entries(headers).filter(([name, value]) => isSecretName(name) || looksRandom(value))
+  const all = [
+    ...[...inUrls.map(({ value }) => value), ...known].flatMap(spellingsOf),
+    ...headerSecrets(Object.fromEntries(inHeaders)),
+  ]
+  return [...new Set(all)].filter(({ length }) => length >= KEY_CHARS_MIN)
+}
 
 export const hideSecrets = (text: string, secrets: readonly string[]): string =>
   secrets.reduce((rest, secret) => rest.replaceAll(secret, '…'), text)

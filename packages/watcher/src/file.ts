@@ -1,11 +1,13 @@
 /** For `rollcall import`, which writes the file of a watcher. */
 
-export { isSecretName, likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
+export { likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
+export { adviceOnStart } from './loop/advice.ts'
 export { serviceNameOf } from './loop/teams.ts'
 export { detectOAuth, detectRemote } from './probes/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
 export { detectStdio } from './probes/stdio.ts'
 export type { Detection } from './probes/types.ts'
+export { basicLogin } from './sources/addresses.ts'
 export { EXCESS, FILE_LIMITS, TextError } from './sources/file-limits.ts'
 export { parseFileService } from './sources/local-server.ts'
 export { parseService, ServiceError } from './sources/service.ts'

@@ -12,8 +12,10 @@ import { messageOf } from './loop/shared.ts'
 import { checkPlaces, type TeamAccess } from './loop/teams.ts'
 import { Watcher, type WatcherInit } from './loop/watcher.ts'
 
-export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFiles' | 'keyFile'> {
+export interface FleetInit extends Omit<WatcherInit, 'identity' | 'onCount' | 'loginFiles'> {
   readonly key: { readonly path: string; readonly seed: Uint8Array }
+  /** Path of the file with the key that encrypts the saved logins. */
+  readonly loginsKey?: string | undefined
   /** The name that the owner has chosen. */
   readonly name: string | undefined
   /** The Docker engine, whose name replaces the host name. */
@@ -90,7 +92,7 @@ export const startFleet = async (init: FleetInit): Promise<RunningWatcher> => {
     teams: await checkedTeams(init),
     identity: { seed: key.seed, name, developer },
     loginFiles,
-    keyFile: key.path,
+    secretPaths: { "the watcher's key": key.path, 'the key of the saved logins': init.loginsKey, ...init.secretPaths },
     onCount: (source, count) => onCount?.(name, source, count),
   })
   const ended = watcher.ended.finally(release)

@@ -46,10 +46,10 @@ export interface Target {
   readonly pods?: readonly Pod[] | undefined
   /** Instead of an address: the command of a local MCP server, which the watcher runs. */
   readonly command?: readonly string[] | undefined
-  /** What the command gets beside the environment of the watcher, and where it runs. */
+  /** The variables that the command gets beside those that programs need to run, and where it runs. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
   readonly cwd?: string | undefined
-  /** False: of the environment of the watcher, the command gets only what programs need to run. */
+  /** The command also gets the other variables of the watcher. */
   readonly inheritsEnv?: boolean | undefined
   /** Texts that are taken out of all that the server says about itself. */
   readonly secrets?: readonly string[] | undefined
@@ -62,6 +62,8 @@ export interface Target {
   /** The address has a path or query that the public URL lacks, which is taken for a login. */
   readonly isSecretUrl?: boolean | undefined
   readonly protocol?: Kind | undefined
+  /** The server is only checked. Nothing that it says about itself is registered. */
+  readonly isUnread?: boolean | undefined
   /** Undefined: the check follows from the detection. */
   readonly check?: CheckTarget | 'none' | undefined
   readonly headers: Readonly<Record<string, string>>
@@ -85,8 +87,6 @@ export interface Target {
   readonly startedMs?: number | undefined
   /** Time in which a new program may fail its check. Default: that of the nodes. */
   readonly startPeriodMs?: number | undefined
-  /** Neither a check nor the source knows whether it runs. */
-  readonly isUnchecked?: boolean | undefined
   /** What the owner has set in vain, and why. */
   readonly warnings: readonly string[]
   readonly optionNames: OptionNames
@@ -101,19 +101,15 @@ export interface Scope {
 }
 
 /** How the owner sets things in the source, for the advice in warnings. */
-export type OptionNames = Readonly<Record<'name' | 'path' | 'check' | 'headers' | 'privateTools', string>>
+export type OptionNames = Readonly<
+  Record<'name' | 'path' | 'check' | 'headers' | 'env' | 'wholeUrl' | 'privateTools', string>
+>
 
 export interface Self {
   readonly signer: Signer
   readonly register: Omit<RegisterOptions, 'signal'>
-  /** The owner has registered or named the entity. Otherwise the endpoint provides the name, too. */
-  readonly isNamed: boolean
-  /** False: the endpoint is only checked. */
-  readonly publishes: boolean
-  /** False: the entity is active until the endpoint has answered as an MCP server or A2A agent, and is checked from then on. */
-  readonly isChecked: boolean
-  /** An MCP server whose tools cannot be read still counts as up. */
-  readonly needsOnlyHandshake: boolean
+  /** The owner also writes the record with `register` or `update`, so what it already says wins over what is detected. */
+  readonly sharesRecord: boolean
   readonly listener: SelfListener
 }
 

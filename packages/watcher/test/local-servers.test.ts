@@ -29,7 +29,7 @@ test('a command of the file runs only with --start, and only with its variables'
   )
   assert.match(read({}, true).down, /KEY is not set/)
   const idle = read({ KEY: 'a' }, false)
-  assert.deepEqual([idle.command, idle.callable, idle.isUnchecked], [undefined, undefined, true])
+  assert.deepEqual([idle.command, idle.callable, idle.check], [undefined, undefined, 'none'])
   assert.match(idle.warnings[0], /--start/)
 })
 

@@ -23,6 +23,7 @@ export const smallPool = async (command = SMALL_SERVER, options = {}, members = 
       onCall: () => undefined,
       trouble: () => undefined,
       hasPrivateTools: () => false,
+      readsSecrets: () => false,
     },
   )
   /** Returns the failure, or the first frame. */

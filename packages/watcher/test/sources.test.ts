@@ -67,7 +67,7 @@ test('an invalid file is reported with line and column', () => {
     [`${start}    tags: *none\n`, /4:11: no anchor/],
     [`${start}  - { name: A, url: "http://b" }\n`, /4:7: "A" is listed twice/],
     [`defaults:\n  interval: soon\n${start}`, /2:3: interval is "soon"/],
-    [`${start}    connect: http://ada:made-up@a\n`, /4:5: connect is not an http or https URL without a login$/],
+    [`${start}    connect: http://ada:made/up@a\n`, /4:5: connect has a password with \/, \? or #; write them as %2F/],
   ] as const)
     assert.throws(() => parse(text), expected)
 })

@@ -14,7 +14,10 @@ test('a summary from instructions is one plain sentence, and a description stays
 test('a summary that any release took from instructions follows them, and that of the owner stays', async () => {
   const after = async (summary: string) => {
     const registry = { clientOf: () => ({ get: async () => ({ summary, instructions }) }) }
-    const record = new OwnRecord({ signer: { publicKey: new Uint8Array(32) }, register: {}, isNamed: true }, registry)
+    const record = new OwnRecord(
+      { signer: { publicKey: new Uint8Array(32) }, register: {}, sharesRecord: true },
+      registry,
+    )
     return (await record.fieldsOf({ fields: {} }, { fields: { summary: 'New.' } })).summary
   }
   assert.deepEqual(await Promise.all([instructions, 'Lists invoices.', 'Mine.'].map(after)), [

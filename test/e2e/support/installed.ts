@@ -32,7 +32,7 @@ export const assertFirstRun = async (folder: string): Promise<void> => {
     assert.ok(existsSync(join(folder, '.data/cluster/node-3')))
     assert.equal(readFileSync(join(folder, '.data/cluster/.gitignore'), 'utf8'), '*\n')
 
-    const agent = start(`run --no-detect --name tides --url http://127.0.0.1:5000 --registry ${first}`)
+    const agent = start(`run --no-detect --name tides --url ${first} --registry ${first}`)
     await agent.printed(/^tides is active/m, waitMs)
     assert.ok(agent.stderr.includes(join(folder, '.rollcall/key.json')), agent.stderr)
     await until(30_000, 'the third node finds the agent', async () => {

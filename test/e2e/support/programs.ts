@@ -58,7 +58,8 @@ export const PROGRAMS: readonly Program[] = [
     isLibrary: false,
     start: (env) => {
       const options = ['--url', env.URL ?? '', '--summary', 'ours', '--drain', '0']
-      const own = env.NAME === undefined ? ['--no-detect'] : ['--name', env.NAME]
+      // Nothing listens at the URL, and the command stands for a server that is healthy.
+      const own = ['--no-detect', '--check', 'none', ...(env.NAME === undefined ? [] : ['--name', env.NAME])]
       return node([ROLLCALL, 'run', ...options, ...own, '--', ...COMMAND], env)
     },
   },

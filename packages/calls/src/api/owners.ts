@@ -1,7 +1,7 @@
 /** What the team of a callable service asks its watchers (R16). */
 import { type DiagnosisJson, DiagnosisSchema, type RestartJson, RestartSchema } from '@rollcall/answers'
 import { ANONYMOUS, allows, type EntityView, healthIn, isRouted, titleOf, writesFor } from '@rollcall/core'
-import { field, inBody, inQuery, loggedCaller, scopeDenial } from '@rollcall/http'
+import { field, inBody, loggedCaller, scopeDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   cutText,
@@ -12,9 +12,7 @@ import {
   ok,
   type Result,
   STEP_NAMES,
-  textsIn,
 } from '@rollcall/protocol'
-import { Type } from '@sinclair/typebox'
 import { watcherNameOf } from '../logins/links.ts'
 import { isOffered } from '../refusals.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
@@ -24,9 +22,8 @@ const RULES = { access: 'everyone', served: 'forwarded', needsReady: true } as c
 const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a callable service.' })
 const OF_OWNER = 'Requires a token or login of its team, or of an admin.'
 /** A watcher answers a restart after at most 10 s, and an edge node waits for 15 s. */
-const LIMIT_MS = { restart: 13_000, exposures: 3_000, diagnosis: 13_000 }
+const LIMIT_MS = { restart: 13_000, diagnosis: 13_000 }
 const TEXT_CHARS_MAX = 1_000
-const EXPOSURES_MAX = 100
 
 const MAY_HAVE = 'its watcher has not answered, but may have begun the restart'
 const SILENCES: Readonly<Record<string, string>> = {
@@ -140,25 +137,6 @@ export const ownerRoutes = (dispatcher: Dispatcher, redirectUri: string): readon
       const { service, told } = asked.value
       call.context.log.info('service restart requested', { ...loggedCaller(call.request), service })
       return ok({ service, instances: told.map(restartJson) })
-    },
-  }),
-  route({
-    ...RULES,
-    id: 'listExposures',
-    endpoint: 'GET /v1/calls/exposures',
-    cost: 'read',
-    query: inQuery({ service: SERVICE }),
-    docs: {
-      summary: 'List the secrets that a service can read at its watchers, or that others there can read of it',
-      description: OF_OWNER,
-      tag: 'search',
-      responses: { 200: Type.Object({ exposures: Type.Array(Type.String()) }) },
-    },
-    handler: async (call) => {
-      const asked = await askWatchers(dispatcher, call, call.query.service, 'exposures')
-      if (!asked.ok) return asked
-      const texts = asked.value.told.flatMap(({ answer }) => (answer.ok ? textsIn(answer.value.exposures) : []))
-      return ok({ exposures: [...new Set(texts)].slice(0, EXPOSURES_MAX).map((text) => cutText(text, TEXT_CHARS_MAX)) })
     },
   }),
 ]

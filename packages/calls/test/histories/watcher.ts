@@ -121,6 +121,7 @@ const entryOf = (id, target, { clock, logins: store }, local) => {
     observer: () => ({ localServer: target.command && local, readSoon: nothing, readAgain: nothing }),
     isOffered: () => true,
     hasPrivateTools: () => false,
+    readsSecrets: () => false,
     trouble: nothing,
     onCall: nothing,
   }

@@ -122,7 +122,6 @@ const ROUTES = {
   listAdminRules: 'none',
   applyAdminRules: 'none',
   restartService: 'none',
-  listExposures: 'none',
   diagnoseService: 'none',
   getClientDocument: 'none',
   getStandIn: 'reads',

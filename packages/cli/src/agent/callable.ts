@@ -1,29 +1,22 @@
 /** `rollcall run --callable`: lets callers reach the tools of an MCP server, or an A2A agent, through every node. */
 import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import { type Callable, formatKey, formatSignature, sameAgentText } from '@rollcall/protocol'
-import { likelySecrets, offerOf, type Target } from '@rollcall/watcher/command'
+import type { Target } from '@rollcall/watcher/command'
 import { teamInUse } from '../credentials/developer.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { words } from '../program/options.ts'
-import type { EndpointPlan } from './endpoint-plan.ts'
 import type { ExposeFlags } from './expose.ts'
 
-/** @throws UsageError */
-export const offerIn = (
-  context: Context,
-  { callable, allow, shared, resources, roots, agentKey }: ExposeFlags,
-  { target, self }: EndpointPlan,
-): Pick<Target, 'callable' | 'isShared' | 'secrets'> => {
-  const [idle] = Object.entries({ shared, resources, roots, 'agent-key': agentKey }).find(([, isSet]) => isSet) ?? []
-  if (callable === undefined && idle) throw new UsageError(`--${idle} needs --callable.`)
-  if (shared && roots) context.warn('--roots has no effect: a shared server gets no roots')
-  if (callable === undefined) return {}
-  if (
-    (target.address ?? target.command) === undefined ||
-    !self.publishes ||
-    !['mcp', 'a2a'].includes(target.protocol ?? 'mcp')
-  )
+/** A watcher leaves an offer that cannot work to its log. A single run would have no purpose, so it ends. @throws UsageError */
+export const checkOffer = (context: Context, { agentKey }: ExposeFlags, target: Target): void => {
+  const { callable, address, command, isUnread, protocol, forCallers } = target
+  if (Object.values({ ...forCallers?.headers, ...forCallers?.env }).some((text) => /\$\{caller\.secret\}/.test(text)))
+    throw new UsageError(
+      'only a watcher with --file, --docker or --kubernetes keeps the keys that caller.secret stands for.',
+    )
+  if (callable === undefined && agentKey !== undefined) throw new UsageError('--agent-key needs --callable.')
+  if (callable === undefined) return
+  if ((address ?? command) === undefined || isUnread || protocol === 'http')
     throw new UsageError(
       '--callable needs an MCP server or an A2A agent that is read: pass --url, or --stdio and its command.',
     )
@@ -32,9 +25,6 @@ export const offerIn = (
     throw new UsageError(
       "--callable needs the token of a team in ROLLCALL_TOKEN, and no --key; `rollcall team token NAME` prints one. The key of one of Zynd's agents goes into --agent-key.",
     )
-  const offer = offerOf(callable === true ? undefined : words(callable), allow?.flatMap(words), { resources, roots })
-  if (typeof offer === 'string') throw new UsageError(`${offer}.`)
-  return { callable: offer, isShared: shared, secrets: likelySecrets(target.command ?? [], {}) }
 }
 
 /**

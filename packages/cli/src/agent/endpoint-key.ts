@@ -4,13 +4,24 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { RollcallError } from '@rollcall/client'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
-import { type DeveloperProof, entityIdOf } from '@rollcall/protocol'
+import { type DeveloperProof, entityIdOf, parseHttpUrl } from '@rollcall/protocol'
+import { dialable, type Target } from '@rollcall/watcher/command'
 import { createKey } from '../credentials/entity-key.ts'
 import { proofFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
 import type { ProfileOptions } from './profile-options.ts'
 
 const TIMEOUT_MS = 2_000
+
+/** The URL or the command that is read. */
+export type Endpoint = string | readonly string[]
+
+/** Its hash names the key file, so another spelling here would give running servers new ids. */
+export const endpointOf = ({ command, address, isUnread }: Target): Endpoint | undefined => {
+  if (isUnread) return undefined
+  const url = address === undefined ? undefined : parseHttpUrl(dialable(address), { ofEntity: true })
+  return command ?? (url?.ok ? url.value.href : undefined)
+}
 
 /**
  * Uses the key file if the user chose it or has registered it. Otherwise each endpoint gets a key of its own beside
@@ -19,22 +30,23 @@ const TIMEOUT_MS = 2_000
 export const endpointKey = async (
   context: Context,
   options: ProfileOptions & { readonly key?: string; readonly expose?: string },
-  endpoint: string | readonly string[],
+  endpoint: Endpoint,
 ): Promise<{
   readonly pair: KeyPair
   readonly developerProof: DeveloperProof | undefined
-  readonly isNamed: boolean
+  /** The owner has registered this key before. */
+  readonly sharesRecord: boolean
 }> => {
   const { keyPath } = context
   const hash = createHash('sha256').update(JSON.stringify(endpoint)).digest('hex').slice(0, 16)
   const isChosen = Boolean(options.key ?? options.developerKey ?? context.environment.ROLLCALL_KEY?.trim())
   const ownPath = isChosen ? keyPath : join(dirname(keyPath), 'endpoints', `${hash}.json`)
   const hasOwn = !isChosen && (existsSync(ownPath) || Array.isArray(endpoint) || options.expose !== undefined)
-  const isNamed = !hasOwn && existsSync(keyPath) && (await mayBeRegistered(context, options))
-  const path = isNamed ? keyPath : ownPath
+  const sharesRecord = !hasOwn && existsSync(keyPath) && (await mayBeRegistered(context, options))
+  const path = sharesRecord ? keyPath : ownPath
   if (!existsSync(path)) await createKey(context, options, path)
   const pair = await context.key(path)
-  return { pair, developerProof: await proofFor(context, pair, options), isNamed }
+  return { pair, developerProof: await proofFor(context, pair, options), sharesRecord }
 }
 
 const mayBeRegistered = async (context: Context, { type = 'agent' }: ProfileOptions): Promise<boolean> => {

@@ -16,6 +16,8 @@ export interface EndpointOptions {
   /** In milliseconds. */
   readonly startPeriod?: number
   readonly stdio?: boolean
+  readonly env?: readonly string[]
+  readonly inheritEnv?: boolean
 }
 
 const refreshMs = (text: string): number => {
@@ -33,8 +35,13 @@ const timeoutMs = (text: string): number => {
 
 export const withEndpointOptions = (command: Command): Command =>
   command
-    .option('--check <url>', 'URL or path that answers while it is healthy; auto, a2a or mcp checks --url')
+    .option(
+      '--check <url>',
+      'URL or path that answers while it is healthy; or http, tcp, mcp, a2a or none (default: auto, which follows the protocol)',
+    )
     .option('--stdio', 'the command is a local MCP server: register it with its tools')
+    .option('--env <name[=value]>', 'with --stdio: give the server this environment variable; repeatable', collect)
+    .option('--inherit-env', 'with --stdio: give the server all your environment variables, except ROLLCALL_*')
     .option('--header <name:value>', "header for the server, as in 'Authorization: Bearer $TOKEN'; repeatable", collect)
     .option('--refresh <time>', 'time within which the tools are read again, or never (default: 5m)', refreshMs)
     .option(
@@ -48,4 +55,7 @@ export const withEndpointOptions = (command: Command): Command =>
       timeoutMs,
     )
     .option('--publish-private-tools', 'also publish tools that the server shows only to the login of --header')
-    .option('--no-detect', 'do not read name, description and tools from --url')
+    .option(
+      '--no-detect',
+      'do not read name, description and tools from --url; by default, only its port is then checked',
+    )

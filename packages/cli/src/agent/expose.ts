@@ -20,7 +20,7 @@ export const withExposeOptions = (command: Command): Command =>
   command
     .option(
       '--expose <port>',
-      'let callers reach this local port through the relay of every node, as in 5000 or 5000/mcp',
+      'let callers reach this local port through the relay of every node, as in 5000, or only one path, as in 5000/mcp',
     )
     .option(
       '--callable [tools]',
@@ -40,11 +40,7 @@ export const withExposeOptions = (command: Command): Command =>
 export const exposedUrl = async (
   options: ExposeFlags & { readonly url?: string; readonly stdio?: boolean },
 ): Promise<string | undefined> => {
-  if (options.expose === undefined) {
-    if (options.allow !== undefined && options.callable === undefined)
-      throw new UsageError('--allow needs --expose or --callable.')
-    return undefined
-  }
+  if (options.expose === undefined) return undefined
   if (options.url !== undefined || options.stdio)
     throw new UsageError('an exposed instance gets its URL from the relay: omit --url and --stdio, or --expose.')
   if (options.allow?.flatMap(words).length === 0)

@@ -12,8 +12,9 @@ import {
   parseHttpUrl,
   parseLabel,
   quoteText,
+  splitUrl,
   textsIn,
-  type UrlOptions,
+  withOpenUrls,
 } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { UsageError } from '../program/failure.ts'
@@ -66,17 +67,20 @@ export const withProfileOptions = (command: Command): Command =>
     .option('--developer-key <file>', 'developer key that signs the developer proof of the entity')
     .option('--index <n>', 'derivation index of the entity key (default: from the key file)', count)
 
-/** `allowCredentials`: the record may already have this URL with its password, which only the node can tell. */
-type UrlRules = Pick<UrlOptions, 'allowCredentials'>
+/** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value, or a secret. */
+export const profileFields = (options: FieldOptions): EntityFields => {
+  const { fields, places } = withOpenUrls(writtenFields(options))
+  if (places.length === 0) return fields
+  throw new UsageError(`${places[0]} looks like a secret, which every reader of the registry would see; remove it.`)
+}
 
-/** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value. */
-export const profileFields = (options: FieldOptions, rules: UrlRules = {}): EntityFields => {
+const writtenFields = (options: FieldOptions): EntityFields => {
   const { name, url, category, tags, summary, protocol, version, label, set = [] } = options
-  const assigned = Object.fromEntries(set.map((text) => assignment(text, rules)))
+  const assigned = Object.fromEntries(set.map(assignment))
   const { capability_summary: capabilities } = assigned
   return {
     ...(name === undefined ? {} : { name }),
-    ...(url === undefined ? {} : { entity_url: urlOf(url, '--url', rules) }),
+    ...(url === undefined ? {} : { entity_url: openUrlOf(url) }),
     ...(category === undefined ? {} : { category }),
     ...(tags === undefined ? {} : { tags: tags.flatMap(tagsOf) }),
     ...(summary === undefined ? {} : { summary }),
@@ -112,14 +116,26 @@ export const withLabels = (labels: EntityLabels, texts: readonly string[]): Enti
 }
 
 /** Keeps the spelling of a whole URL. Only `HOST:PORT` gets a scheme: without a port, https is as likely as http. */
-const urlOf = (text: string, option: string, rules: UrlRules): string => {
+const urlOf = (text: string, option: string): string => {
   const trimmed = text.trim()
   if (trimmed === '') return ''
   const port = /^[^/]*:(\d+)(?:\/|$)/.exec(trimmed)?.[1]
   const whole = port === undefined ? trimmed : `${port === '443' ? 'https' : 'http'}://${trimmed}`
-  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL`, ofEntity: true, ...rules })
+  const url = parseHttpUrl(whole, { field: `invalid ${option}: the URL`, ofEntity: true })
   if (url.ok) return whole
   throw new UsageError(url.message)
+}
+
+/** No watcher is there to keep a secret, and a URL without it might not be the one that was meant. */
+const openUrlOf = (text: string): string => {
+  const url = urlOf(text, '--url')
+  const { open, hidden: [first] = [] } = splitUrl(url) ?? {}
+  if (first === undefined) return url
+  const isEvident = splitUrl(url, 'evident')?.hidden.length !== 0
+  const other = isEvident ? '' : ', or, if it is no secret, --set entity_url=URL'
+  throw new UsageError(
+    `${first.place} of --url may be a secret, which every reader of the registry would see; pass ${open ?? 'another URL'}${other}. \`rollcall run --url\` keeps a secret from the registry.`,
+  )
 }
 
 /** A tag with a comma needs the form of a JSON list. */
@@ -137,7 +153,7 @@ const jsonOf = (text: string, what: string): unknown => {
 }
 
 /** Parses `field=value`: tags as a list, pricing and capabilities as JSON, the rest as text. Empty removes a field. */
-const assignment = (text: string, rules: UrlRules): readonly [string, unknown] => {
+const assignment = (text: string): readonly [string, unknown] => {
   const equals = text.indexOf('=')
   const field = text.slice(0, Math.max(0, equals)).trim().toLowerCase()
   const value = text.slice(equals + 1)
@@ -147,7 +163,7 @@ const assignment = (text: string, rules: UrlRules): readonly [string, unknown] =
     throw new UsageError(`${problem}; expected one of ${PROFILE_FIELDS.join(', ')}, as FIELD=VALUE.`)
   }
   if (field === 'tags') return [field, tagsOf(value)]
-  if (URL_FIELDS.includes(field)) return [field, urlOf(value, `--set ${field}`, rules)]
+  if (URL_FIELDS.includes(field)) return [field, urlOf(value, `--set ${field}`)]
   if (FIELDS[field as ProfileField].type.schema.type === 'string') return [field, value]
   return [field, value === '' ? null : jsonOf(value, `--set ${field}`)]
 }

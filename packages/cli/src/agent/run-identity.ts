@@ -2,40 +2,41 @@
 import type { EntityFields, RegisterOptions, Team } from '@rollcall/client'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { foldText, nameProblem, parseFqan, quoteText, type Signer } from '@rollcall/protocol'
+import type { Target } from '@rollcall/watcher/command'
 import { teamInUse } from '../credentials/developer.ts'
 import { entityKey } from '../credentials/entity-key.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { endpointKey } from './endpoint-key.ts'
-import { type ProfileOptions, profileFields } from './profile-options.ts'
+import { endpointKey, endpointOf } from './endpoint-key.ts'
+import type { ProfileOptions } from './profile-options.ts'
 
 export interface RunIdentity {
   readonly signer: Signer
   readonly fields: EntityFields
   readonly proof: Pick<RegisterOptions, 'developerProof' | 'serviceProof' | 'teamService'>
-  /** False if the endpoint has to provide the name. */
-  readonly isNamed: boolean
+  /** False if the key is that of one endpoint, which alone describes the instance. */
+  readonly sharesRecord: boolean
 }
 
 export const runIdentity = async (
   context: Context,
   options: ProfileOptions & { readonly key?: string; readonly expose?: string },
-  /** URL or command that will be read. */
-  endpoint: string | readonly string[] | undefined,
+  target: Target,
 ): Promise<RunIdentity> => {
-  const fields = profileFields(options, { allowCredentials: true })
+  const { fields } = target
+  const endpoint = endpointOf(target)
   const secret = context.environment.ROLLCALL_SERVICE?.trim()
   // An empty variable without a name is most likely a secret that did not arrive.
   if (secret === undefined || (secret === '' && fields.name !== undefined)) {
     const team = (options.developerKey ?? options.index) === undefined ? teamInUse(context) : undefined
     if (team !== undefined && fields.name !== undefined)
-      return teamInstance(team, foldText(fields.name).replace(new RegExp(`^${team.name}/`), ''), fields, endpoint)
-    const { pair, developerProof, isNamed } =
+      return teamInstance(team, foldText(fields.name).replace(new RegExp(`^${team.name}/`), ''), target)
+    const { pair, developerProof, sharesRecord } =
       fields.name === undefined && endpoint !== undefined
         ? await endpointKey(context, options, endpoint)
-        : { ...(await entityKey(context, options)), isNamed: true }
+        : { ...(await entityKey(context, options)), sharesRecord: true }
     const proof = developerProof === undefined ? {} : { developerProof }
-    return { signer: nativeSigner(pair.seed), fields, proof, isNamed }
+    return { signer: nativeSigner(pair.seed), fields, proof, sharesRecord }
   }
   if (secret === '') throw new UsageError('ROLLCALL_SERVICE is empty: set it to the secret of a service, or unset it.')
   if ((options.key ?? options.developerKey ?? options.index) !== undefined)
@@ -43,26 +44,26 @@ export const runIdentity = async (
       'an instance gets a new key at each start: omit --key, --developer-key and --index, or unset ROLLCALL_SERVICE.',
     )
   const { signer, name, serviceProof } = await keyOf(secret)
-  requireAddress(name, fields, endpoint)
+  requireAddress(name, target)
   if (fields.name !== undefined && foldText(fields.name) !== name)
     throw new UsageError(`an instance has the name of its service, ${name}: omit --name, or unset ROLLCALL_SERVICE.`)
-  return { signer, fields: { ...fields, name }, proof: { serviceProof }, isNamed: true }
+  return { signer, fields: { ...fields, name }, proof: { serviceProof }, sharesRecord: true }
 }
 
-const requireAddress = (name: string, fields: EntityFields, endpoint: unknown): void => {
-  if (!fields.entity_url && !Array.isArray(endpoint))
+const requireAddress = (name: string, { address, command }: Target): void => {
+  if ((address ?? command) === undefined)
     throw new UsageError(`an instance of ${name} needs --url, at which callers reach it.`)
 }
 
-const teamInstance = (team: Team, name: string, fields: EntityFields, endpoint: unknown): RunIdentity => {
+const teamInstance = (team: Team, name: string, target: Target): RunIdentity => {
   if (name.includes('/') && (parseFqan(name)?.handle ?? team.name) !== team.name)
     throw new UsageError(`the token belongs to the team ${team.name}, and cannot register ${quoteText(name)}.`)
   const problem = nameProblem(name)
   if (problem !== undefined)
     throw new UsageError(`invalid name ${quoteText(name)} of a service of ${team.name}: ${problem}.`)
-  requireAddress(name, fields, endpoint)
+  requireAddress(name, target)
   const signer = nativeSigner(generateSeed())
-  return { signer, fields: { ...fields, name }, proof: team.join(name, signer.publicKey), isNamed: true }
+  return { signer, fields: { ...target.fields, name }, proof: team.join(name, signer.publicKey), sharesRecord: true }
 }
 
 const keyOf = async (secret: string) => {

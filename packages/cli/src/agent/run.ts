@@ -1,19 +1,21 @@
-/** `rollcall run` for one entity: turns the options into a target, and the end of the loop into an exit code. */
+/** `rollcall run` for one entity: runs the entry of its options under the key of that entity, and turns the end of the loop into an exit code. */
 import { RollcallError } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
 import { Wrapper } from '@rollcall/watcher/command'
 import { registrationToken } from '../credentials/admin-token.ts'
 import { teamInUse } from '../credentials/developer.ts'
 import { tokensForChild } from '../credentials/token-text.ts'
+import { secretPathsOf } from '../fleet/secret-paths.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
-import { offerIn, sameAgentProof } from './callable.ts'
+import { checkOffer, sameAgentProof } from './callable.ts'
 import type { EndpointOptions } from './endpoint-options.ts'
-import { endpointPlan } from './endpoint-plan.ts'
+import { targetOfOptions } from './entry.ts'
 import { type ExposeFlags, exposedUrl, prepareTunnel } from './expose.ts'
 import { nameOf } from './first-heartbeat.ts'
 import { idleOptions } from './idle-options.ts'
 import { type ProfileOptions, profileFields } from './profile-options.ts'
+import { followRegisteredPort } from './registered-port.ts'
 import { runIdentity } from './run-identity.ts'
 import { RunOutput } from './run-output.ts'
 
@@ -26,26 +28,23 @@ export interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags
 }
 
 const DRAIN_MS = 2_000
-const UNCHECKED =
-  'the URL is not checked unless it is detected as an MCP server or an A2A agent; --check auto checks any server'
 
 export const runOne = async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
   const localUrl = await exposedUrl(options)
-  const local = localUrl === undefined ? options : { ...options, url: localUrl }
-  const plan = endpointPlan(options, profileFields(local, { allowCredentials: true }), words, context.environment)
-  const offer = offerIn(context, options, plan)
+  // The parser of the entry reads the URL, which may have variables and secrets.
+  const { url: _, ...profile } = options
+  const described = { options, fields: profileFields(profile), command: words, localUrl }
+  const target = targetOfOptions(described, context.environment)
+  checkOffer(context, options, target)
   const hasChild = words.length > 0 && !options.stdio
   const { urls } = context.registries
   const token = registrationToken(context)
-  const endpoint = plan.self.publishes ? (plan.target.command ?? plan.target.address) : undefined
-  const { signer, fields, proof, isNamed } = await runIdentity(context, local, endpoint)
+  const { signer, fields, proof, sharesRecord } = await runIdentity(context, profile, target)
   const { type = 'agent', expose, allow } = options
   const id = entityIdOf(type, signer.publicKey)
   const exposure = () => (tunnel && localUrl ? { localUrl, relayUrl: tunnel.url } : undefined)
   const output: RunOutput = new RunOutput(context, { id, signer, hasChild, exposure })
-  for (const detail of idleOptions(options, plan, hasChild, context.environment)) output.warn(detail)
-  const isChecked = plan.self.isChecked || !isNamed || offer.callable !== undefined
-  if (!isChecked && plan.target.address !== undefined) context.note(UNCHECKED)
+  for (const detail of idleOptions(options, hasChild, context.environment)) output.warn(detail)
   const client = context.clientOptions(urls)
   const tunnel =
     expose === undefined
@@ -59,27 +58,22 @@ export const runOne = async (context: Context, words: readonly string[], options
     ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),
   })
   // Only such an entity keeps its record from an earlier run, which may have been callable.
-  const withdrawn = !isNamed && teamInUse(context) !== undefined && { callable: null }
+  const withdrawn = !sharesRecord && teamInUse(context) !== undefined && { callable: null }
+  const callable = target.callable && { ...target.callable, ...(await sameAgentProof(context, options, id)) }
+  const own = { name: fields.name ?? id, fields: { ...fields, ...withdrawn }, callable, startedMs: Date.now() }
+  const hasOnlyRecord = (target.address ?? target.command) === undefined && /^(?:tcp)?$/i.test(options.check ?? '')
   const wrapper = new Wrapper({
     registry: { ...client, ...token },
     onEvent: output.onEvent,
     listener: output,
-    target: {
-      ...plan.target,
-      ...offer,
-      ...(offer.callable && { callable: { ...offer.callable, ...(await sameAgentProof(context, options, id)) } }),
-      name: fields.name ?? id,
-      id: '',
-      fields: { ...fields, ...withdrawn },
-      startedMs: Date.now(),
+    secretPaths: secretPathsOf(context, options),
+    follow: async (want, signal) => {
+      if (!hasOnlyRecord) return want({ ...target, ...own })
+      const onCheck = (check: string): void =>
+        want({ ...targetOfOptions({ ...described, options: { ...options, check } }, context.environment), ...own })
+      await followRegisteredPort(context.clientOf(urls, signer), id, { onCheck, onRetry: output.onRetry }, signal)
     },
-    self: {
-      ...plan.self,
-      signer,
-      register: { type, ...proof },
-      isNamed,
-      isChecked,
-    },
+    self: { signer, register: { type, ...proof }, sharesRecord },
     tunnel,
     child: hasChild
       ? {
@@ -89,15 +83,11 @@ export const runOne = async (context: Context, words: readonly string[], options
           keepsDaemons: options.keepDaemons === true,
         }
       : undefined,
-    drainMs: hasChild
-      ? (options.drain ?? DRAIN_MS)
-      : (tunnel ?? offer.callable) === undefined
-        ? 0
-        : (options.drain ?? 0),
+    drainMs: hasChild ? (options.drain ?? DRAIN_MS) : (tunnel ?? callable) === undefined ? 0 : (options.drain ?? 0),
   })
   const end = await wrapper.run().catch((error: unknown) => {
     const isUnknown = error instanceof RollcallError && /^entity_(?:not_found|deregistered)$/.test(error.code)
-    if (!isUnknown || fields.name !== undefined || !isNamed) throw error
+    if (!isUnknown || fields.name !== undefined || !sharesRecord) throw error
     throw new UsageError(`${id} is not registered; pass --name and --url to register it.`)
   })
   if ('exit' in end) {

@@ -55,7 +55,6 @@ export const doctor = (command: Command) => {
       context.note(
         'the instance is inactive again after the test heartbeat: start your agent or rollcall run to keep it active',
       )
-    for (const warning of diagnosis.warnings) context.warn(warning)
     return first?.result === 'fail' ? first.exit : EXIT.ok
   }
 }

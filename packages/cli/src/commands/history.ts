@@ -74,6 +74,8 @@ const outages = async (context: Context, id: EntityId, uptimePath: string): Prom
   const timeline = timelineOf(newestFirst.filter(isTransition).reverse())
   const nowMs = context.nowMs()
   const lines = timeline.map((entry) => timelineLine(entry, nowMs))
+  // Heartbeats make an instance active, which says nothing about a server that has no check.
+  const isUnchecked = uptime !== undefined && reportIn(uptime).periods.at(-1)?.reason === 'not_checked'
   const more = 'add --since 30d for every period and its cause'
   return {
     json: {
@@ -84,7 +86,7 @@ const outages = async (context: Context, id: EntityId, uptimePath: string): Prom
       ...(uptime && { ...uptime, id }),
     },
     quiet: lines,
-    human: lines.length === 0 ? ['no changes'] : lines,
+    human: [...(lines.length === 0 ? ['no changes'] : lines), ...(isUnchecked ? ['not checked'] : [])],
     notes: [
       ...(typeof since === 'string' ? [`changes before ${clockTime(since, nowMs)} may be missing`] : []),
       ...(uptime === undefined ? [] : [`uptime in the last 24 hours: ${percentText(reportIn(uptime))}; ${more}`]),

@@ -33,7 +33,7 @@ const OPTION_GROUPS = {
     '--no-detect',
   ],
   'Its callers:': ['--callable', '--allow', '--shared', '--resources', '--roots', '--agent-key'],
-  'Its command:': ['--drain', '--foreground', '--keep-daemons'],
+  'Its command:': ['--drain', '--foreground', '--keep-daemons', '--env', '--inherit-env'],
   'A watcher of a file:': ['--file', '--start'],
   'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in', '--logins-in'],
   'Any watcher:': ['--watcher', '--logins-key'],

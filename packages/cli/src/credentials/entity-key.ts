@@ -17,7 +17,6 @@ export const entityKey = async (
 ): Promise<{ readonly pair: KeyPair; readonly developerProof: DeveloperProof | undefined }> => {
   const stored = await readKeyFile(context.keyPath)
   if (!stored.ok && stored.code === 'not_found') {
-    // Also refuses a URL with a password, which only an existing record may keep.
     if (!profileFields(options).name) {
       const remedy = 'pass --key FILE for a registered entity, or --name and --url to register one with a new key'
       throw new LocalError({ ...stored, message: `${stored.message}; ${remedy}` })

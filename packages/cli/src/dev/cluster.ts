@@ -169,7 +169,7 @@ export class Cluster {
     const { agents, hasShop } = this.#options
     const runs = hasShop
       ? await this.#prepareShop()
-      : Array.from({ length: agents }, (_, index) => this.#demo.numberedAgent(index + 1))
+      : await Promise.all(Array.from({ length: agents }, (_, index) => this.#demo.numberedAgent(index + 1)))
     await this.#demo.removeEarlierAgents(this.#urls).catch((error: unknown) => {
       this.#screen.print(
         `the agents of an earlier run stay registered: ${error instanceof Error ? error.message : error}`,

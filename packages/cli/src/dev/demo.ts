@@ -1,6 +1,7 @@
 /** Decides which agents `rollcall dev` lists, and serves their tools from its own process. */
+import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
-import type { Server } from 'node:http'
+import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { RollcallClient } from '@rollcall/client'
@@ -28,6 +29,12 @@ export interface Run {
   readonly args: readonly string[]
 }
 
+const serveNothing = async (port: number): Promise<Server> => {
+  const server = createServer((_, response) => response.writeHead(204).end())
+  await once(server.listen(port, HOST), 'listening')
+  return server
+}
+
 export class Demo {
   readonly #dataDir: string
   readonly #servers: Server[] = []
@@ -37,11 +44,12 @@ export class Demo {
     this.#dataDir = dataDir
   }
 
-  /** An agent without tools, at whose URL nothing answers. */
-  numberedAgent(number: number): Run {
+  /** An agent without tools, whose server only answers its check. */
+  async numberedAgent(number: number): Promise<Run> {
     const name = `agent-${number}`
+    const port = await this.#listen(serveNothing, AGENT_PORTS_FROM + number)
     const args = [
-      ...['run', '--no-detect', '--name', name, '--url', `http://${HOST}:${AGENT_PORTS_FROM + number}`],
+      ...['run', '--no-detect', '--name', name, '--url', `http://${HOST}:${port}`],
       ...['--category', 'demo', '--tags', `demo,${name}`, '--summary', `Demo agent number ${number}`],
     ]
     return { name, args: [...args, ...this.#keyFlags(name)] }
@@ -94,7 +102,7 @@ export class Demo {
   async #serve(name: ShopName, wanted: number): Promise<readonly string[]> {
     const port = await this.#listen((at) => serveShop(name, HOST, at), wanted)
     const url = `http://${HOST}:${port}${MCP_PATH}`
-    return ['run', '--url', url, '--check', 'auto', '--callable', '--category', 'demo']
+    return ['run', '--url', url, '--callable', '--category', 'demo']
   }
 
   #tokenFlags(holder: Holder): readonly string[] {

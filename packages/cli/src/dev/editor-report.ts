@@ -38,6 +38,7 @@ interface Outcome {
 const TUNNEL_ROUNDS = 15
 const LAST_LINES = 3
 const LINE_CHARS_MAX = 200
+const ADVICE_CHARS_MAX = 600
 /** Servers that work on the files or the browser of one person. */
 const PERSONAL =
   /server-filesystem|mcp-server-git\b(?!-)|desktop-commander|playwright|puppeteer|chrome-devtools|browser-?(?:mcp|use|tools)|selenium/i
@@ -146,13 +147,25 @@ export class EditorReport {
     if (works && this.#troubles.delete(name) && this.#withEntry.has(name)) return [`${draft.name} works again`]
     if (trouble === undefined || this.#troubles.get(name) === trouble) return []
     this.#troubles.set(name, trouble)
-    return [trouble, ...this.#outputOf(draft).map((line) => `  | ${cutText(line, LINE_CHARS_MAX)}`)]
+    const lines = (textIfReadable(this.#init.watcherLog) ?? '').split('\n')
+    const output = this.#outputOf(draft, lines).map((line) => `  | ${cutText(line, LINE_CHARS_MAX)}`)
+    return [trouble, ...output, ...this.#adviceOn(draft, lines).map((line) => `  ${cutText(line, ADVICE_CHARS_MAX)}`)]
+  }
+
+  /** Returns what the watcher tells only its log, because it names variables or paths. */
+  #adviceOn(draft: Draft, lines: readonly string[]): readonly string[] {
+    const id = draft.members.id === undefined ? '' : ` (${draft.members.id})`
+    const starts = [serviceOf(draft), listedNameOf(draft)].map((name) => `rollcall: ${name}${id}: `)
+    const own = lines.flatMap((line) =>
+      starts.flatMap((start) => (line.startsWith(start) ? line.slice(start.length) : [])),
+    )
+    return own.filter((line) => /^(?:if it needs an environment variable|it is not offered)/.test(line)).slice(-1)
   }
 
   /** Returns the last lines that a server has printed. A stack trace would hide the one that names the error. */
-  #outputOf(draft: Draft): readonly string[] {
+  #outputOf(draft: Draft, log: readonly string[]): readonly string[] {
     const prefix = logPrefixOf([listedNameOf(draft), draft.members.id ?? ''].join(' ').trim())
-    const lines = (textIfReadable(this.#init.watcherLog) ?? '').split('\n').filter((line) => line.startsWith(prefix))
+    const lines = log.filter((line) => line.startsWith(prefix))
     const telling = lines.map((line) => line.slice(prefix.length)).filter((line) => /^(?!Node\.js v)[^\s}]/.test(line))
     return [...new Set(telling.reverse())].slice(0, LAST_LINES).reverse()
   }

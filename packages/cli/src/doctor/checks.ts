@@ -20,6 +20,7 @@ export const CHECKS = [
   'instances',
   'key',
   'cluster',
+  'secrets',
   ...STEP_NAMES,
 ] as const
 export type CheckName = (typeof CHECKS)[number]

@@ -14,16 +14,18 @@ import {
   sessionEntity,
 } from '@rollcall/client'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
-import { type EntityId, entityIdOf, entityTypeOf } from '@rollcall/protocol'
+import { type EntityId, entityIdOf, entityTypeOf, withOpenUrls } from '@rollcall/protocol'
 import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
+import { allEntities } from '../remote/all-entries.ts'
 import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { rulesOf } from '../remote/rules.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
-import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, exposuresOf, ofError } from './entity.ts'
+import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
 import { checkBeat, checkHello } from './heartbeat.ts'
 import { checkClock, checkHealth, type DateHeader } from './http.ts'
+import { checkPublishedKeys } from './published-keys.ts'
 import { checkCertificate, checkName, checkPort, endpointOf } from './reach.ts'
 import { lastRejection, type Rejection } from './rejection.ts'
 import type { Session } from './session.ts'
@@ -47,8 +49,6 @@ export interface Target {
 }
 
 export class Doctor {
-  /** About secrets that callers could read. They fail no check, because the service works. */
-  warnings: readonly string[] = []
   readonly #context: Context
   readonly #target: Target
   #date: DateHeader | undefined
@@ -88,6 +88,7 @@ export class Doctor {
       { name: 'instances', requires: ['record'], run: () => this.#instances() },
       { name: 'key', requires: ['record'], run: async () => this.#key() },
       { name: 'cluster', requires: ['http'], run: () => this.#health() },
+      { name: 'secrets', requires: [], run: () => this.#secrets() },
       ...wayOfCalls(this.#context, this.#target.registry, () => this.#callable),
     ]
   }
@@ -157,7 +158,9 @@ export class Doctor {
     const entity = await this.#fetched(id)
     if (entity instanceof RollcallError) return ofError(entity)
     this.#entity = entity
-    return passed(`${entity.name ?? id} is registered${entity.entity_url ? ` with URL ${entity.entity_url}` : ''}`)
+    // People paste this report into tickets.
+    const url = withOpenUrls(entity).fields.entity_url
+    return passed(`${entity.name ?? id} is registered${url ? ` with URL ${url}` : ''}`)
   }
 
   async #status(): Promise<Finding> {
@@ -178,11 +181,27 @@ export class Doctor {
       const client = this.#context.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
       this.#callable = service.service_id
-      this.warnings = await exposuresOf(client, service.service_id)
       return checkCalls(service, entity, await rulesOf(client, service.service_id))
     } catch (error) {
       if (error instanceof RollcallError) return unlessPrivate(error)
       throw error
+    }
+  }
+
+  /** Looks at the service of the instance. Without an instance, it looks at the whole registry. */
+  async #secrets(): Promise<Finding | undefined> {
+    const entity = this.#entity
+    const client = this.#context.clientOf([this.#target.registry])
+    try {
+      if (entity === undefined) return await checkPublishedKeys(allEntities(client))
+      const { instances } = await client.service(String(entity.service_id ?? entity.name))
+      const isOwn = instances.some(({ entity_id: id }) => id === entity.entity_id)
+      return await checkPublishedKeys([[entity], isOwn ? instances : []])
+    } catch (error) {
+      if (!(error instanceof RollcallError)) throw error
+      if (entity !== undefined) return checkPublishedKeys([[entity]])
+      // The other checks report a node that does not answer at all.
+      return error.code === 'rate_limited' ? skipped(`cannot search the whole registry: ${error.message}`) : undefined
     }
   }
 

@@ -2,7 +2,7 @@
 
 import type { ServiceRulesJson } from '@rollcall/answers'
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
-import { type EntityId, formatKey, type Health, textsIn } from '@rollcall/protocol'
+import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ruleCaveats } from '../output/rules.ts'
 import { ago } from '../output/time.ts'
@@ -38,6 +38,7 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
     const remedy = 'Check that its process still runs, and the network and proxies between it and its node.'
     return failed(`active, but ${healthInWords(health)}, ${when}${reason}`, remedy, EXIT.failed)
   }
+  if (health.is === 'not_checked') return passed(`active, but not checked, ${when}${reason}`)
   if (entity.status === 'active') return passed(`active, ${when}${reason}`)
   const cause = `inactive, ${entity.inactive_reason || lastHeartbeat ? `${healthInWords(health)}, ` : ''}${when}${reason}`
   if (rejection !== undefined) return failed(cause, rejectionRemedy(rejection), exitOf(rejection.error))
@@ -52,12 +53,13 @@ const watchedRemedy = ({ is }: Health, watcher: string, { transport }: Entity): 
     return `Start the watcher ${watcher} again, or remove its instances with rollcall deregister --watcher.`
   if (is === 'stopped') return `Start it again, or take it out of what ${watcher} watches.`
   if (transport === 'stdio')
-    return `Read the log of the watcher ${watcher}. The lines that the server has printed begin with its name.`
+    return `Read the log of the watcher ${watcher}. The lines that the server has printed begin with its name, and the log names the environment variables that the server does not inherit.`
   return `Read the log of the service, and request its URL from the machine of the watcher ${watcher}.`
 }
 
 const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
-  check_failed: 'Its own check fails: request the URL of --check on its machine, and read the log of rollcall run.',
+  check_failed:
+    'Its own check fails: request its URL, or that of --check, on its machine, and read the log of rollcall run.',
   exited: 'Its command has ended: read its log and start it again.',
 }
 
@@ -72,16 +74,6 @@ export const checkCalls = (
   const caveats = [calls.warning ?? [], ruleCaveats(rules)].flat()
   if (calls.callable) return passed(caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`)
   return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
-}
-
-/** Only the team of a service and admins get an answer, and only from a watcher that is connected. */
-export const exposuresOf = async (client: RollcallClient, service: string): Promise<readonly string[]> => {
-  try {
-    return textsIn((await client.read(`/v1/calls/exposures?${new URLSearchParams({ service })}`)).exposures)
-  } catch (error) {
-    if (error instanceof RollcallError) return []
-    throw error
-  }
 }
 
 /** Waits until any other node shows the entity as active. */

@@ -20,6 +20,7 @@ import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { words as commaWords } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
 import type { FleetOptions } from './options.ts'
+import { secretPathsOf } from './secret-paths.ts'
 import { watcherTokens } from './tokens.ts'
 
 interface Options extends FleetOptions {
@@ -71,7 +72,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
     places: options.team,
     callableIn: options.callableIn?.flatMap(commaWords),
     loginsIn: options.loginsIn?.flatMap(commaWords),
-    tokenFile: context.tokenFile?.path,
+    secretPaths: secretPathsOf(context, options),
     loginsKey: options.loginsKey === undefined ? undefined : context.path(options.loginsKey, '--logins-key'),
     sources,
     key: { path: context.keyPath, seed: pair.seed },

@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { cutText } from '@rollcall/protocol'
 import {
+  adviceOnStart,
   type Detection,
   detectedFields,
   detectRemote,
@@ -84,11 +85,14 @@ const start = (
   { command, environment, folder }: Program,
   isSilent = false,
 ): Promise<Detection> =>
-  detectStdio(command, { env: { ...own, ...environment }, cwd: folder, timeoutMs: START_MS, name, isSilent })
+  detectStdio(command, { env: own, ownEnv: environment, cwd: folder, timeoutMs: START_MS, name, isSilent })
 
 const readTools = async (context: Context, draft: Draft, program: Program): Promise<void> => {
   context.note(`starting ${draft.name} …`)
-  take(draft, await start(context, draft, program))
+  const detection = await start(context, draft, program)
+  take(draft, detection)
+  const advice = adviceOnStart(detection, { env: context.environment, ownEnv: program.environment }, 'its env')
+  if (advice !== undefined) draft.notes.push(advice)
 }
 
 const take = (draft: Draft, detection: Detection): void => {

@@ -1,8 +1,16 @@
 /** Reads `server.json` of the MCP registry, and pages of its API. */
-import { cutText, isJsonObject, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
-import { isSecretName } from '@rollcall/watcher/file'
+import {
+  cutText,
+  isJsonObject,
+  isSecretName,
+  type Json,
+  type JsonObject,
+  KNOWN_TOKEN,
+  LIMITS,
+  splitUrl,
+} from '@rollcall/protocol'
 import { type Draft, objectIn, objectsIn, type Reading, textIn } from './found.ts'
-import { KNOWN_TOKEN, mayBeSecret, setUrl } from './secrets.ts'
+import { mayBeSecret, setUrl } from './secrets.ts'
 
 const isServerJson = (value: JsonObject): boolean =>
   typeof value.name === 'string' &&
@@ -62,8 +70,11 @@ const read = (draft: Draft, written: JsonObject, version: string): void => {
   }
   // A URL that lost nothing is published with the rest of the document anyway.
   const url = urlOf(remote)
-  if (url === urlOf(objectsIn(server.remotes)[remotes.indexOf(remote)] ?? {})) draft.members.url = url
-  else if (url === remote.url) setUrl(draft, url)
+  if (url === urlOf(objectsIn(server.remotes)[remotes.indexOf(remote)] ?? {})) {
+    draft.members.url = url
+    // Only beside `connect` does the watcher publish an id in the path.
+    if (splitUrl(url)?.open !== url) draft.members.connect = url
+  } else if (url === remote.url) setUrl(draft, url)
   else draft.notes.push('left out its check: the URL has a secret variable; add url to check it')
   const headers = objectsIn(objectsIn(server.remotes)[remotes.indexOf(remote)]?.headers).map(({ name }) => textIn(name))
   if (headers.length > 0) draft.notes.push(`left ${headers.join(', ')} out of its check; add headers to send them`)

@@ -49,7 +49,6 @@ const logIn: Control = async (instance, fields) => {
 const CONTROLS = new Map<string | undefined, Control>([
   [LOGIN_PATH, logIn],
   [OWNER_PATHS.restart, async (instance) => ok(await instance.restart())],
-  [OWNER_PATHS.exposures, async ({ exposures }) => ok({ exposures })],
   [
     OWNER_PATHS.diagnosis,
     (instance, { caller, redirectUri }) => instance.diagnose(String(caller), String(redirectUri)),

@@ -1,14 +1,15 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
 import type { Entity } from '@rollcall/client'
 import { type CallObstacle, entityIdOf, type JsonObject, parseDeveloperId } from '@rollcall/protocol'
-import { ServedInstance, ServerLogins, withoutAddress } from '@rollcall/serving'
+import { ServedInstance, ServerLogins, withoutOwnersSecrets } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
 import { adviceOnOffer, adviceOnService } from '../offers/advice.ts'
 import { Obstacles } from '../offers/obstacles.ts'
 import { obstacleOfAgent } from '../offers/offer.ts'
+import { secretInReach } from '../offers/secret-paths.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
-import { adviceOnCheck, adviceOnReading, gapOf, hasLogin } from './advice.ts'
+import { adviceOnCheck, adviceOnReading, adviceOnStart, gapOf, hasLogin } from './advice.ts'
 import { Description } from './description.ts'
 import { Observer, observedPart } from './observer.ts'
 import { Publisher } from './publisher.ts'
@@ -23,8 +24,11 @@ const NAME_WAIT_MS = 10_000
 const LACKS_DEVELOPER =
   "a team's token or --developer-key has no effect: an entry that was registered without it gets no owner; deregister it first"
 
+const PUBLISHED_KEY =
+  'its key was published in its URL before, so every reader of the registry may have it; replace the key at the server'
+
 /** Kinds of problems. The same text is reported again only after its kind had none. */
-type Topic = 'reading' | 'check' | 'gap' | 'registry' | 'offer'
+type Topic = 'reading' | 'check' | 'gap' | 'registry' | 'offer' | 'start' | 'key'
 
 /** Equal for two targets whose callers can keep their sessions. */
 const sessionPart = (target: Target): string =>
@@ -56,9 +60,10 @@ export class Entry {
   #name: string
   #cause: string | undefined
   #isUp: boolean | undefined
-  #isChecked: boolean
+  /** Why its callers could read secrets of the watcher. */
+  #secretInReach: string | undefined
   /** The endpoint had its chance to describe itself, so that one write suffices. */
-  #isReady: boolean
+  #isReady = false
   #isStale = true
   /** The verdict for which a write was asked last. */
   #verdictText = 'null'
@@ -73,9 +78,6 @@ export class Entry {
     this.#name = target.name
     this.#standing = new Standing(target)
     this.#startMs = shared.clock.monotonicMs()
-    this.#isChecked = target.self?.isChecked ?? true
-    this.#isUp = this.#isChecked ? undefined : true
-    this.#isReady = target.self?.isNamed ?? false
     this.#logins = new ServerLogins({
       store: shared.logins,
       clock: shared.clock,
@@ -100,7 +102,7 @@ export class Entry {
     )
     this.#observer = this.#observe()
     for (const warning of target.warnings) this.#emit('problem', warning)
-    this.#publish()
+    this.#checkPaths()
   }
 
   get team(): string | undefined {
@@ -120,6 +122,7 @@ export class Entry {
       this.#isReady = false
     }
     for (const warning of target.warnings) if (!before.warnings.includes(warning)) this.#emit('problem', warning)
+    this.#checkPaths()
     this.#isStale ||=
       JSON.stringify([target.fields, target.tools, target.callable, target.isCallableByDefault]) !==
       JSON.stringify([before.fields, before.tools, before.callable, before.isCallableByDefault])
@@ -150,18 +153,29 @@ export class Entry {
       onResult: (result: CheckResult) => this.#onResult(result),
       onVisited: (mayDescribe: boolean) => {
         const waitedMs = this.#shared.clock.monotonicMs() - this.#startMs
-        this.#isReady ||= this.#target.self === undefined || !mayDescribe || waitedMs > NAME_WAIT_MS
+        this.#isReady ||= this.#target.fields.name !== undefined || !mayDescribe || waitedMs > NAME_WAIT_MS
+        this.#checkPaths()
         this.#publish()
       },
     }
     return new Observer(this.#target, this.#shared, this.#verdict, listener, after)
   }
 
+  /** Links change and nodes start while the watcher runs, so each visit looks again. */
+  #checkPaths(): void {
+    const target = this.#target
+    const problem = target.command && target.callable && secretInReach(target, this.#shared.secretPaths)
+    if (problem !== undefined && problem !== this.#secretInReach) this.#emit('problem', problem)
+    this.#secretInReach = problem
+  }
+
   /** A write ends with an announcement, so that a changed address is listed before its first heartbeat. */
   #publish(): void {
     if (!this.#isReady) return
     const verdictText: string = JSON.stringify(this.#verdictJson()) ?? this.#verdictText
-    const obstacle = this.#obstacles.of(this.#logins, this.#hasPrivateTools, this.#hasTools)
+    const obstacle = this.#secretInReach
+      ? 'reads_secrets'
+      : this.#obstacles.of(this.#logins, this.#hasPrivateTools, this.#hasTools)
     const hasNewVerdict = verdictText !== this.#verdictText || obstacle !== this.#obstacle
     this.#verdictText = verdictText
     this.#obstacle = obstacle
@@ -179,19 +193,15 @@ export class Entry {
   }
 
   #verdictJson(): ReturnType<Standing['verdictOf']> {
-    const { self, fields } = this.#target
-    // Somebody else has registered it, perhaps in a form that this watcher cannot update.
-    if (self?.isNamed === true && (fields.name === undefined || !this.#isChecked)) return undefined
     return this.#standing.verdictOf(this.#target, this.#isUp, this.#cause)
   }
 
   #health(): JsonObject | undefined {
-    const { self, address, command, check } = this.#target
+    const { self } = this.#target
     const problem = this.#problems.registry ?? this.#problems.gap
-    if (this.#cause === undefined || (self !== undefined && (address ?? command ?? check) === undefined))
-      return undefined
+    if (this.#cause === undefined) return undefined
     return {
-      [this.#isChecked ? 'check' : 'detection']: this.#cause,
+      check: this.#cause,
       ...(problem && { [self === undefined ? 'problem' : 'tools']: problem }),
     }
   }
@@ -202,13 +212,14 @@ export class Entry {
     const { kind, outcome, tools } = detection
     this.#obstacles.onReading(detection)
     this.#note('reading', adviceOnReading(detection, target))
-    if (outcome === 'answers') this.#note('gap', gapOf(detection, target))
-    this.#isReady ||= self !== undefined && (isAlive(detection) || kind !== undefined)
+    if (outcome === 'answers' && !target.isUnread) this.#note('gap', gapOf(detection, target))
+    const variables = { ownEnv: { ...target.env, ...target.forCallers?.env }, inheritsEnv: target.inheritsEnv }
+    this.#note('start', target.command && adviceOnStart(detection, variables, target.optionNames.env))
+    this.#isReady ||= target.fields.name === undefined && (isAlive(detection) || kind !== undefined)
     if (!isAlive(detection)) return
     if (tools !== undefined) this.#hasPrivateTools = detection.hasPrivateTools === true
     this.#note('offer', adviceOnOffer(detection, target))
-    this.#isChecked ||= kind === 'mcp' || kind === 'a2a'
-    if (self?.publishes === false) return
+    if (target.isUnread === true) return
     const hasChanged = this.#description.add(detection)
     if (hasChanged && tools !== undefined) self?.listener.onFound(detection)
     this.#isStale ||= hasChanged || this.#problems.registry !== undefined
@@ -218,10 +229,10 @@ export class Entry {
     // Checks have no login, so they say nothing about that of a caller.
     if (this.#target.check === undefined && this.#logins.kind === undefined) this.#obstacles.onCheck(result)
     const advice = adviceOnCheck(result, this.#target)
-    if (advice === undefined || withoutAddress(advice, this.#target) !== this.#problems.reading)
+    if (advice === undefined || withoutOwnersSecrets(advice, this.#target) !== this.#problems.reading)
       this.#note('check', advice)
-    this.#cause = withoutAddress(result.cause, this.#target)
-    const isUp = this.#verdict.isUp === true || !this.#isChecked
+    this.#cause = withoutOwnersSecrets(result.cause, this.#target)
+    const isUp = this.#verdict.isUp === true
     if (isUp !== (this.#isUp ?? true)) this.#emit(isUp ? 'up' : 'down', isUp ? undefined : this.#cause)
     this.#isUp = isUp
     this.#standing.onResult(this.#target, isUp)
@@ -231,7 +242,7 @@ export class Entry {
     if (isUp || !this.#isStale) this.#publish()
   }
 
-  #onWritten({ outcome, entity, problem, lacksDeveloper }: Written): void {
+  #onWritten({ outcome, entity, problem, lacksDeveloper, hasPublishedKey }: Written): void {
     this.#name = entity.name ?? this.#name
     this.#standing.onFirstWrite(outcome === 'registered' || entity.inactive_reason === 'stopped')
     if (outcome === 'registered' || (outcome === 'updated' && !this.#isOnlyVerdict)) this.#emit(outcome)
@@ -239,6 +250,7 @@ export class Entry {
     if (this.#isUp === undefined && entity.verdict !== undefined) this.#verdictText = JSON.stringify(entity.verdict)
     this.#isOnlyVerdict &&= this.publisher.isDue
     this.#note('registry', problem)
+    this.#note('key', hasPublishedKey ? PUBLISHED_KEY : undefined)
     if (lacksDeveloper && this.team === undefined) this.#shared.emit({ kind: 'problem', detail: LACKS_DEVELOPER })
     if (this.#target.callable !== undefined && this.#withdraw === undefined && !this.#isStopped)
       this.#offer(entity, outcome === 'registered')
@@ -268,7 +280,7 @@ export class Entry {
           call,
         ),
       isOffered: () => !(this.#description.agent && obstacleOfAgent(this.#target, this.#description.agent)),
-      exposures: () => this.#shared.exposures.of(this.#target),
+      readsSecrets: () => this.#secretInReach !== undefined,
       trouble: () => (this.#isUp === false ? this.#cause : undefined),
       hasPrivateTools: () => hasLogin(this.#target) && !this.#target.publishesPrivateTools && this.#hasPrivateTools,
     })
@@ -282,7 +294,7 @@ export class Entry {
   }
 
   #note(topic: Topic, text: string | undefined): void {
-    const problem = text && withoutAddress(text, this.#target)
+    const problem = text && withoutOwnersSecrets(text, this.#target)
     if (problem !== undefined && problem !== this.#problems[topic]) this.#emit('problem', problem)
     this.#problems[topic] = problem
   }

@@ -92,7 +92,8 @@ export class FleetKeys {
       ...(access && service && { register: access.team.join(service, signer.publicKey), token: access.token }),
       // What only the server knows is left out while it does not tell, so that the registry keeps it.
       fieldsOf: async (target, { fields, isWhole, path }) => {
-        const isSilent = target.protocol === 'http' || (target.address ?? target.command ?? target.down) === undefined
+        const isUnread = target.isUnread === true || target.protocol === 'http'
+        const isSilent = isUnread || (target.address ?? target.command ?? target.down) === undefined
         const blank = isSilent || isWhole ? { ...BLANK, tools: target.tools ?? null } : {}
         const labels = { ...target.fields.labels, ...renamed, [WATCH_LABEL]: mark }
         const own = {

@@ -92,7 +92,6 @@ export class Fleet {
 
   #apply(targets: readonly Target[], listed: ReadonlySet<string>): void {
     const wanted = new Map(this.#names.resolve(targets, listed).map((target) => [keyOf(target), target]))
-    this.#shared.exposures.update(this.#source, [...wanted.values()])
     for (const [key, entry] of this.#entries) {
       const target = wanted.get(key)
       if (target === undefined ? this.#inDoubt.has(key) : target.team === entry.team) continue

@@ -2,6 +2,7 @@
 import { backoffCeilingMs, type McpDialect, pause } from '@rollcall/client'
 import type { ServerLogins } from '@rollcall/serving'
 import { dependsOnCaller, WatcherAccess } from '@rollcall/serving'
+import { withoutSecrets } from '@rollcall/upstream'
 import { readWithLogin } from '../logins/reading.ts'
 import { check } from '../probes/check.ts'
 import { ANSWERS } from '../probes/requests.ts'
@@ -45,6 +46,7 @@ export const observedPart = (target: Target): string => {
     target.internalHost,
     target.env,
     target.inheritsEnv,
+    target.isUnread,
     target.cwd,
     isSecretUrl,
     protocol,
@@ -59,6 +61,12 @@ export const observedPart = (target: Target): string => {
 
 const callersOf = ({ callable, isShared }: Target): StdioOptions['callers'] =>
   callable && (isShared === true ? 'shared' : 'each')
+
+/** A server may repeat its key anywhere in its description. Only the address at which an agent takes messages must keep it. */
+const withoutKeys = (detection: Detection, { address, secrets }: Target): Detection => {
+  const { agent, ...rest } = address === undefined ? detection : withoutSecrets(detection, secrets)
+  return { ...rest, agent: agent && { ...agent, via: detection.agent?.via } }
+}
 
 export class Observer {
   readonly #shared: Shared
@@ -148,7 +156,7 @@ export class Observer {
   }
 
   #probeOf(target: Target): Probe | undefined {
-    const { address, command, protocol, check, headers, isSecretUrl, publishesPrivateTools, self } = target
+    const { address, command, protocol, check, headers, isSecretUrl, publishesPrivateTools, isUnread, self } = target
     const { readsOnce } = this.#times
     const listener: ProbeListener = {
       onChange: () => this.readSoon(),
@@ -168,7 +176,7 @@ export class Observer {
         cwd: target.cwd,
         secrets: target.secrets,
       })
-    if (address === undefined || (protocol === 'http' && check !== undefined)) return undefined
+    if (address === undefined || ((protocol === 'http' || isUnread) && check !== undefined)) return undefined
     return new UrlProbe(address, {
       kind: protocol,
       headers,
@@ -177,13 +185,10 @@ export class Observer {
       isSecretUrl,
       publishesPrivateTools,
       timeoutMs: this.#timeoutMs,
-      // A guess must not change an entry that is active without it.
-      guessesPath: check === undefined && self?.isChecked !== false,
+      guessesPath: check === undefined,
       // A stream would keep a person's session open, also after they have disconnected.
       streams:
-        readsOnce || self?.publishes === false || target.callable?.login
-          ? undefined
-          : { ...listener, take: this.#shared.takeStream },
+        readsOnce || isUnread || target.callable?.login ? undefined : { ...listener, take: this.#shared.takeStream },
     })
   }
 
@@ -231,7 +236,11 @@ export class Observer {
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
     const options = { headers, identity: this.#identity, internalHost, timeoutMs: this.#timeoutMs, signal }
     if (typeof own !== 'object') await this.#judge(signal, NOT_CHECKED)
-    else await this.#judge(signal, ...(await this.#timed(() => check(own, options))))
+    else
+      await this.#judge(
+        signal,
+        ...(await this.#timed(() => check(own, { ...options, headers: own.headers ?? headers }))),
+      )
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
     if (probe === undefined || this.#reading !== undefined) return
     if (isDue) await this.#besideChecks(this.#read(probe, signal), signal)
@@ -298,9 +307,10 @@ export class Observer {
   async #read(probe: Probe, signal: AbortSignal): Promise<Detection> {
     this.#times.onStart()
     const { logins } = this.#listener
-    let found = await this.#shared.readings(() =>
+    const told = await this.#shared.readings(() =>
       dependsOnCaller(logins) ? readWithLogin(probe, logins, signal) : probe.read(signal),
     )
+    const found = withoutKeys(told, this.#target)
     if (signal.aborted) {
       // The reading is still due when the target returns.
       this.#times.onChange()
@@ -308,8 +318,6 @@ export class Observer {
     }
     const isGreeted = found.transport !== undefined
     if (!isAlive(found)) await probe.close()
-    if (this.#target.self?.needsOnlyHandshake && found.outcome === 'unreachable' && isGreeted)
-      found = { ...found, ...ANSWERS, problem: found.cause }
     const { outcome, cause, name } = found
     this.#wasCostly = isGreeted && !isAlive(found) && this.#target.check === undefined
     if (isAlive(found) && logins.kind === undefined)

@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { type Entity, type EntityFields, RollcallError } from '@rollcall/client'
 import { cutText, type EntityId, entityIdOf, isJsonObject, LIMITS } from '@rollcall/protocol'
+import { dialable } from '@rollcall/upstream'
 import { summaryOfInstructions } from '../probes/fields.ts'
 import type { Self, Target } from '../target.ts'
 import { type Described, withOwners } from './description.ts'
@@ -15,22 +16,22 @@ export class OwnRecord implements RecordRules {
   readonly signer: Self['signer']
   readonly register: Self['register']
   readonly #id: EntityId
-  readonly #isNamed: boolean
+  readonly #sharesRecord: boolean
   readonly #registry: Registry
   /** Summaries and versions that this process has written, the latest last. */
   #texts: readonly string[] = []
   #suffix = ''
 
-  constructor({ signer, register, isNamed }: Self, registry: Registry) {
+  constructor({ signer, register, sharesRecord }: Self, registry: Registry) {
     this.signer = signer
     this.register = register
     this.#id = entityIdOf(register.type ?? 'agent', signer.publicKey)
-    this.#isNamed = isNamed
+    this.#sharesRecord = sharesRecord
     this.#registry = registry
   }
 
   async fieldsOf(target: Target, { fields, path }: Described, signal: AbortSignal): Promise<EntityFields> {
-    if (this.#isNamed) {
+    if (this.#sharesRecord) {
       const detected = Object.keys(fields).length === 0 ? {} : this.#besideOwners(fields, await this.#held(signal))
       return withOwners(detected, target.fields, path)
     }
@@ -41,7 +42,7 @@ export class OwnRecord implements RecordRules {
 
   /** Servers of one make share their name. */
   avoids({ code }: RollcallError): boolean {
-    if (code !== 'conflict_duplicate_name' || this.#isNamed || this.#suffix !== '') return false
+    if (code !== 'conflict_duplicate_name' || this.#sharesRecord || this.#suffix !== '') return false
     this.#suffix = `-${this.#id.slice(-6)}`
     return true
   }
@@ -79,6 +80,8 @@ export class OwnRecord implements RecordRules {
   }
 }
 
-/** Name of an endpoint that tells none. Arguments of a command may be secrets. */
-const addressOf = ({ address, command }: Target): string =>
-  cutText(address === undefined ? basename(command?.[0] ?? '') : new URL(address).host, LIMITS.nameCharsMax)
+/** Name of an endpoint that tells none. Arguments of a command may be secrets, and so may a host that is not published. */
+const addressOf = ({ name, address, command, fields }: Target): string => {
+  if (command !== undefined) return cutText(basename(command[0] ?? ''), LIMITS.nameCharsMax)
+  return address && fields.entity_url ? cutText(new URL(dialable(address)).host, LIMITS.nameCharsMax) : name
+}

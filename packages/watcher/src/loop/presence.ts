@@ -10,7 +10,7 @@ import type { Shared } from './shared.ts'
 
 const SOURCES_CHARS_MAX = 200
 
-const NO_OPTIONS: OptionNames = { name: '', path: '', check: '', headers: '', privateTools: '' }
+const NO_OPTIONS: OptionNames = { name: '', path: '', check: '', headers: '', env: '', wholeUrl: '', privateTools: '' }
 
 export class Presence {
   readonly publisher: Publisher

@@ -12,6 +12,7 @@ import { instructionsOfAgent, toolsOfAgent } from '@rollcall/serving'
 import { offeredFields } from '../offers/offer.ts'
 import type { Target } from '../target.ts'
 import type { Described } from './description.ts'
+import { PublishedKey } from './published-key.ts'
 import type { Registration, Registry } from './registry.ts'
 import { messageOf } from './shared.ts'
 import { withTokenMark } from './token-mark.ts'
@@ -34,6 +35,8 @@ export interface Written {
   readonly problem: string | undefined
   /** Only a registration takes the proof of a developer, and this record is older. */
   readonly lacksDeveloper: boolean
+  /** The URL of the record once showed the key that the entry still uses. */
+  readonly hasPublishedKey: boolean
 }
 
 const SHORT_SUMMARY_CHARS = 200
@@ -49,12 +52,14 @@ const withToolsOfAgent = (target: Target, described: Described): Described => {
 export class RecordWriter {
   readonly #registry: Registry
   readonly #rules: RecordRules
+  readonly #publishedKey: PublishedKey
   #registration: Registration
   record: KeptRecord
 
   constructor(registry: Registry, rules: RecordRules) {
     this.#registry = registry
     this.#rules = rules
+    this.#publishedKey = new PublishedKey(registry)
     this.#registration = rules
     this.record = registry.recordOf(rules)
   }
@@ -76,28 +81,38 @@ export class RecordWriter {
   ): Promise<Written> {
     const { record } = this
     const rules = this.#rules
-    const attempt = async (what: Described, problem?: string): Promise<Written> => {
-      const own = await rules.fieldsOf(target, what, options.signal)
+    const attempt = async (what: Described, problem?: string, hasVerdict = verdict !== undefined): Promise<Written> => {
+      const wanted = await rules.fieldsOf(target, what, options.signal)
+      const own = await this.#publishedKey.marked(wanted, target, { ...this.#registration, ...options, id: record.id })
       const fields = {
         ...(await withTokenMark(own, record.id, this.#registry.tokenOf(this.#registration))),
         ...offeredFields(target, what),
-        ...(verdict !== undefined && { verdict }),
+        ...(hasVerdict && verdict !== undefined && { verdict }),
       }
       try {
         const { outcome, entity } = await record.write(fields, options)
         const further = rules.afterWrite?.(target, fields, entity)
         if (further !== undefined) await record.write({ ...fields, ...further }, options)
         const lacksDeveloper = lacksOwner(entity, rules.register)
-        return { outcome, entity, problem, lacksDeveloper }
+        return { outcome, entity, problem, lacksDeveloper, hasPublishedKey: this.#publishedKey.isInUse }
       } catch (error) {
         if (!(error instanceof RollcallError) || error.retryable || record.isEnd(error)) throw error
-        if (rules.avoids?.(error)) return attempt(what, problem)
+        if (rules.avoids?.(error)) return attempt(what, problem, hasVerdict)
+        // Somebody else has registered it, perhaps in a form that this watcher cannot update. Its heartbeats must go on.
+        if (hasVerdict && fields.name === undefined)
+          return attempt(
+            what,
+            target.check === 'none'
+              ? `it is shown as healthy, although nothing checks it: ${messageOf(error)}`
+              : problem,
+            false,
+          )
         // Quotas reject long values. The entity is listed without them.
         const { tools, instructions, summary, ...short } = what.fields
         if (problem !== undefined || !(tools ?? instructions ?? summary)) throw error
         const rest = { ...short, ...(summary !== undefined && { summary: cutText(summary, SHORT_SUMMARY_CHARS) }) }
         const why = cutText(`the tools are not registered: ${messageOf(error)}`, 180)
-        return attempt({ ...what, fields: rest, isWhole: false }, why)
+        return attempt({ ...what, fields: rest, isWhole: false }, why, hasVerdict)
       }
     }
     return this.#registry.pass(record, () => {

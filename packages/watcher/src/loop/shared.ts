@@ -2,7 +2,7 @@
 import type { Clock } from '@rollcall/client'
 import type { CallTunnels, LoginStore } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
-import type { Exposures } from '../offers/exposures.ts'
+import type { SecretPaths } from '../offers/secret-paths.ts'
 import type { Gate } from './gate.ts'
 import type { Registry } from './registry.ts'
 import type { Sessions } from './sessions.ts'
@@ -13,7 +13,7 @@ export interface Shared {
   readonly clock: Clock
   /** Differs at each start. */
   readonly runId: string
-  readonly exposures: Exposures
+  readonly secretPaths: SecretPaths
   readonly registry: Registry
   readonly teams: Teams
   readonly sessions: Sessions

@@ -38,7 +38,7 @@ export class Standing {
 
   /** Returns the field `verdict` of its record; undefined before the first result. */
   verdictOf(target: Target, isUp: boolean | undefined, cause: string | undefined): Verdict | null | undefined {
-    if (isUp !== false) return target.isUnchecked === true ? { state: 'not_checked' } : isUp && null
+    if (isUp !== false) return target.check === 'none' ? { state: 'not_checked' } : isUp && null
     if (this.isStopped(target)) return null
     const why = cause === undefined ? {} : { cause: cutText(cause, CAUSE_CHARS_MAX) }
     if (!this.#starts(target)) return { state: 'failed', ...why }

@@ -10,7 +10,6 @@ import type { GoodbyeReason } from '@rollcall/protocol'
 import { CallTunnels, type LoginFiles, LoginStore } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
 import { cleanUpLogins } from '../logins/cleanup.ts'
-import { Exposures } from '../offers/exposures.ts'
 import type { Source } from '../target.ts'
 import { Fleet } from './fleet.ts'
 import { type FleetIdentity, FleetKeys } from './fleet-keys.ts'
@@ -35,14 +34,10 @@ export interface WatcherInit extends TeamsInit {
   readonly drainMs?: number | undefined
   readonly callableIn?: Shared['callableIn'] | undefined
   readonly loginsIn?: Shared['loginsIn'] | undefined
-  /** Only for warnings. A watcher of a single server gives none. */
-  readonly keyFile?: string
+  /** No callable server may be given one of these. */
+  readonly secretPaths?: Shared['secretPaths'] | undefined
   /** Where the logins and keys of callers are kept. */
   readonly loginFiles?: LoginFiles
-  /** Path of the file with the key that encrypts them. */
-  readonly loginsKey?: string | undefined
-  /** Only for warnings. Default: the file that ROLLCALL_TOKEN_FILE names. */
-  readonly tokenFile?: string | undefined
   readonly onEvent: (event: WatcherEvent) => void
   /** Called when the number of targets of a source changes. */
   readonly onCount?: (source: string, count: number) => void
@@ -86,14 +81,11 @@ export class Watcher {
     this.#shared = {
       clock: init.clock ?? systemClock,
       runId: randomUUID(),
-      exposures: new Exposures({
-        environment: process.env,
-        keyFile: init.keyFile,
-        tokenFile: init.tokenFile ?? process.env.ROLLCALL_TOKEN_FILE?.trim(),
-        loginFolder: init.loginFiles?.folder,
-        loginKeyFile: init.loginsKey,
-        warn: this.#warn,
-      }),
+      secretPaths: {
+        "the token's file": process.env.ROLLCALL_TOKEN_FILE?.trim(),
+        'the saved logins': init.loginFiles?.folder,
+        ...init.secretPaths,
+      },
       registry,
       teams,
       sessions: new Sessions({

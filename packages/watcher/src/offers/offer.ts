@@ -72,6 +72,7 @@ export const offeredFields = (target: Target, described: Described): EntityField
 const obstacleOf = (target: Target, places: readonly string[]): string | undefined => {
   const { team, address, command, protocol, down } = target
   if (protocol === 'http') return NOT_CALLED
+  if (target.isUnread === true) return 'detection is off, so its tools are not read'
   const ofAgent = protocol === 'a2a' ? obstacleOfAgent(target) : undefined
   if (ofAgent !== undefined) return ofAgent
   if ((address ?? command ?? down) === undefined) return 'the watcher has no address of it, and does not run it'

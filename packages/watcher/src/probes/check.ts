@@ -14,8 +14,13 @@ const CHECKS: Readonly<Record<CheckTarget['kind'], (request: ProbeRequest) => Pr
   a2a: async (request) => (await findCard(request, () => true)).result,
 }
 
-export const check = ({ kind, url }: CheckTarget, options: ProbeOptions = {}): Promise<CheckResult> =>
-  probe(url, options, CHECKS[kind])
+export const check = async (
+  { kind, url, expects404 }: CheckTarget,
+  options: ProbeOptions = {},
+): Promise<CheckResult> => {
+  const result = await probe(url, options, CHECKS[kind])
+  return expects404 && result.status === 404 ? ANSWERS : result
+}
 
 /** For an answer that is not that of an MCP server. */
 export const resultOfOther = (url: string, status: number): CheckResult =>

@@ -40,6 +40,10 @@ export interface CheckTarget {
   readonly kind: 'http' | 'a2a' | 'tcp'
   /** `tcp://HOST:PORT` for tcp. For a2a, the URL of the agent or of its card. */
   readonly url: string
+  /** Sent in place of the headers of the service. */
+  readonly headers?: Readonly<Record<string, string>> | undefined
+  /** The server has no page at this URL, so 404 is its usual answer. */
+  readonly expects404?: boolean
 }
 
 export interface Detection extends CheckResult {
@@ -65,8 +69,8 @@ export interface Detection extends CheckResult {
   readonly problem?: string | undefined
   /** Earlier processes of a local server still serve their callers, but no new one starts. */
   readonly failsToStart?: boolean | undefined
-  /** The URL itself answers 404, and this path below it stands in for it. */
-  readonly guessedPath?: '/mcp' | '/health' | undefined
+  /** The URL itself answers 404, and this path below it stands in for it. `/`: neither does, and any answer counts. */
+  readonly guessedPath?: '/mcp' | '/health' | '/' | undefined
 }
 
 /** Reads and checks one endpoint. Calls do not overlap. */

@@ -56,6 +56,7 @@ export class UrlProbe implements Probe {
 
   async read(signal?: AbortSignal, identity = this.#options.identity): Promise<Detection> {
     const options = { ...this.#options, signal, identity }
+    if (this.#guessedPath === '/') this.#guessedPath = undefined
     // What was learned before a failure still counts.
     const known: Partial<Detection> = {}
     const result = await probe(this.#endpoint, options, async (request) => {
@@ -148,7 +149,13 @@ export class UrlProbe implements Probe {
     if (kind === 'mcp') return undefined
     const url = below(request.url, '/health')
     const result = await checkHttp({ ...request, url })
-    if (result.status === 404) return undefined
+    // Many APIs have no page at their root. One that was an MCP server before is missing, however.
+    if (result.status === 404 && this.#kind !== undefined && this.#kind !== 'http') return undefined
+    if (result.status === 404) {
+      this.#guessedPath = '/'
+      this.#check = { kind: 'http', url: request.url, expects404: true }
+      return { ...ANSWERS, kind: 'http' }
+    }
     this.#guessedPath = '/health'
     this.#check = { kind: 'http', url }
     return result.outcome === 'answers' ? { ...result, kind: 'http' } : result

@@ -10,13 +10,13 @@ import { pause, type Refusal, systemClock } from '@rollcall/client'
 import type { Tunnel } from '@rollcall/client/node'
 import type { GoodbyeReason } from '@rollcall/protocol'
 import { Watcher, type WatcherInit } from '../loop/watcher.ts'
-import { fixedSource } from '../sources/fixed.ts'
-import type { Self, SelfListener, Target } from '../target.ts'
+import type { Self, SelfListener, Source, Target } from '../target.ts'
 import { Child, type ChildInit } from './child.ts'
 import { forwardableSignals, onSignals } from './signals.ts'
 
-export interface WrapperInit extends Pick<WatcherInit, 'registry' | 'onEvent'> {
-  readonly target: Omit<Target, 'self'>
+export interface WrapperInit extends Pick<WatcherInit, 'registry' | 'onEvent' | 'secretPaths'> {
+  /** Calls `want` with the target, and again if that changes, until the signal aborts. */
+  readonly follow: (want: (target: Target) => void, signal: AbortSignal) => Promise<void>
   readonly self: Omit<Self, 'listener'>
   readonly listener: SelfListener
   /** Stays open from the registration to the end of the drain. */
@@ -46,6 +46,7 @@ export class Wrapper {
   #child: Child | undefined
   #watcher: Watcher | undefined
   #wasConnected = false
+  #isCallable = false
   #stopSignalMs: number | undefined
   #left: Promise<void> | undefined
 
@@ -81,7 +82,7 @@ export class Wrapper {
   }
 
   #watch(finish: (end: End) => void): Watcher {
-    const { target, self, listener, tunnel, registry, onEvent, drainMs } = this.#init
+    const { follow, self, listener, tunnel, registry, onEvent, drainMs, secretPaths } = this.#init
     const own: SelfListener = {
       ...listener,
       onAdmitted: () => {
@@ -99,15 +100,23 @@ export class Wrapper {
         finish(end)
       },
     }
-    const whole: Target = {
+    const whole = (target: Target): Target => ({
       ...target,
       self: { ...self, listener: own },
       // The address changes when the tunnel moves to another relay.
       get fields() {
         return { ...target.fields, ...tunnel?.fields }
       },
+    })
+    const source: Source = {
+      name: 'options',
+      follow: ({ want }, signal) =>
+        follow((target) => {
+          this.#isCallable = target.callable !== undefined
+          want([whole(target)])
+        }, signal),
     }
-    return new Watcher({ registry, onEvent, drainMs, sources: [fixedSource(target.name, [whole])] })
+    return new Watcher({ registry, onEvent, drainMs, secretPaths, sources: [source] })
   }
 
   #onSignal(signal: NodeJS.Signals, stop: (end: End) => void): void {
@@ -131,7 +140,7 @@ export class Wrapper {
 
   async #goodbyeAndDrain(reason: GoodbyeReason): Promise<void> {
     const { signal } = this.#endDrain
-    const waitMs = this.#init.target.callable === undefined ? GOODBYE_WAIT_MS : CALLS_WAIT_MS
+    const waitMs = this.#isCallable ? CALLS_WAIT_MS : GOODBYE_WAIT_MS
     await Promise.race([this.#watcher?.stop(reason), pause(systemClock, waitMs, signal)])
     // No proxy knows an entity that was never active.
     if (this.#wasConnected) await pause(systemClock, this.#init.drainMs, signal)

@@ -2,6 +2,7 @@
 import { cutText, type JsonObject, LOGIN_LIMITS, type LoginKind } from '@rollcall/protocol'
 import { hasCallerSecret, hasCallerValue, isCallerValue, splitOff, unknownValuesIn } from '@rollcall/serving'
 import type { Target } from '../target.ts'
+import { addressIn } from './addresses.ts'
 import { type Members, ServiceError } from './members.ts'
 
 export const LOGIN_MEMBERS = [
@@ -56,7 +57,12 @@ export const withCallerValues = <T extends Described>(target: T): T & Pick<Targe
 }
 
 /** Adds the kind of login to the offer. @param own the members that are not defaults. @throws ServiceError */
-export const withLogin = (target: Target, entry: Members, own: JsonObject, prefix: string): Target => {
+export const withLogin = (
+  target: Target,
+  entry: Members,
+  own: JsonObject,
+  nameOf: (member: string) => string,
+): Target => {
   const { callable, forCallers, command } = target
   const wanted = entry.choice('login', ['each', 'shared', 'optional', 'none'])
   if (command !== undefined && own.login !== undefined && wanted !== 'none')
@@ -70,9 +76,7 @@ export const withLogin = (target: Target, entry: Members, own: JsonObject, prefi
   const login: LoginKind | undefined = hasKey ? 'key' : oauth
   if (login === undefined || callable === undefined) {
     const why = callable === undefined ? 'the service is not callable' : 'the service has no login'
-    const idle = LOGIN_MEMBERS.filter((member) => own[member] && own[member] !== 'none').map(
-      (member) => prefix + member,
-    )
+    const idle = LOGIN_MEMBERS.filter((member) => own[member] && own[member] !== 'none').map(nameOf)
     const warnings = [...idle, ...(hasKey ? ['caller.secret'] : [])].map((what) => `${what} has no effect: ${why}`)
     return { ...target, warnings: [...target.warnings, ...warnings] }
   }
@@ -103,7 +107,7 @@ const oauthOf = (entry: Members): NonNullable<Target['oauth']> => {
     return text
   })
   if (secret && !id) throw new ServiceError('client_secret', 'client_secret needs a client_id')
-  const [issuer, parameters] = [entry.url('issuer'), parametersOf(entry)]
+  const [issuer, parameters] = [addressIn(entry, 'issuer')?.whole, parametersOf(entry)]
   return {
     ...(issuer && { issuer }),
     ...(Object.keys(parameters).length > 0 && { parameters }),

@@ -1,21 +1,27 @@
 /** Finds the members of a service that have no effect beside its others. */
 import type { JsonObject } from '@rollcall/protocol'
 import type { Target } from '../target.ts'
+import type { Spelling } from './service.ts'
 
-/** Returns a reason for each such member. @param prefix goes before the names of members, as in labels. */
-export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, prefix: string): readonly string[] => {
-  const { address, protocol, check, isSecretUrl, headers, command } = target
-  const isRead = (address ?? command) !== undefined && protocol !== 'http'
-  const isAsked = isRead || (check === undefined ? address !== undefined : check !== 'none')
+/** Returns a reason for each such member. */
+export const idleMembers = (
+  own: JsonObject,
+  target: Omit<Target, 'warnings'>,
+  { nameOf, knowsStarts }: Spelling,
+): readonly string[] => {
+  const { address, protocol, check, isSecretUrl, headers, command, isUnread } = target
+  const isRead = (address ?? command) !== undefined && protocol !== 'http' && !isUnread
+  const isAsked = isRead || (check === undefined ? (address ?? command) !== undefined : check !== 'none')
   const sendsRequests = isRead || (isAsked && (typeof check !== 'object' || check.kind !== 'tcp'))
   const hasLogin = isSecretUrl === true || Object.keys(own.headers ?? headers).length > 0
   const word = String(own.check).trim().toLowerCase()
-  const unread = address === undefined ? 'the service has no address' : 'nothing is read of plain HTTP'
+  const notRead = isUnread ? 'detection is off' : 'nothing is read of plain HTTP'
+  const unread = (address ?? command) === undefined ? 'the service has no address' : notRead
   const reasons: Readonly<Record<string, string | false>> = {
     headers: (!sendsRequests || command !== undefined) && 'no HTTP request is sent',
     timeout: !isAsked && 'nothing is checked or read',
     interval: check === 'none' && 'nothing is checked',
-    start_period: check === 'none' && prefix === '' && 'nothing is checked',
+    start_period: check === 'none' && !knowsStarts && 'nothing is checked',
     allow: target.callable === undefined && 'the service is not callable',
     shared: target.callable === undefined && 'the service is not callable',
     resources: target.callable === undefined && 'the service is not callable',
@@ -29,7 +35,7 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
       : unread,
     check:
       command !== undefined
-        ? word !== 'mcp' && 'a server with a command is checked over stdio'
+        ? word !== 'mcp' && word !== 'auto' && 'a server with a command is checked over stdio'
         : word !== 'none' &&
           (check === 'none'
             ? 'the service has no address'
@@ -38,7 +44,7 @@ export const idleMembers = (own: JsonObject, target: Omit<Target, 'warnings'>, p
   // A missing variable has a warning of its own.
   if (target.down !== undefined) return []
   return Object.entries(reasons).flatMap(([member, reason]) =>
-    reason && isSet(own[member]) ? [`${prefix}${member} has no effect: ${reason}`] : [],
+    reason && isSet(own[member]) ? [`${nameOf(member)} has no effect: ${reason}`] : [],
   )
 }
 

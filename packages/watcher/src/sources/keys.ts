@@ -3,11 +3,13 @@ import { isIP } from 'node:net'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
 import type { Scope, Target } from '../target.ts'
+import { requireSwitch } from './members.ts'
 import { parseService, type Spelling } from './service.ts'
 
 export const PREFIX = 'rollcall.'
 const IN_KEYS: Spelling = {
-  prefix: PREFIX,
+  nameOf: (member) => PREFIX + member,
+  knowsStarts: true,
   others: ['enable', 'port', 'path', 'network'],
   // Others write these keys. They must not make the watcher send its other variables to them.
   variablePrefix: 'CHECK_',
@@ -16,6 +18,8 @@ const IN_KEYS: Spelling = {
     path: `${PREFIX}path`,
     check: `${PREFIX}check`,
     headers: `${PREFIX}headers.NAME`,
+    env: '',
+    wholeUrl: `set it as both ${PREFIX}url and ${PREFIX}connect`,
     privateTools: `${PREFIX}private_tools=true`,
   },
 }
@@ -45,10 +49,18 @@ export const keysBelow = (all: JsonObject, prefix: string): Keys =>
     ),
   )
 
-/** Returns our keys without their prefix, or undefined if the thing is not to be listed. */
+/** One quoted value, or a list of them. */
+const QUOTED = /^\[?(?:\s*(?:"[^"]*"|'[^']*')\s*(?:,|(?=\]?$)))+\]?$/
+
+/** In Compose's list form, as in `- rollcall.enable="false"`, the quotes become part of the value. */
+const unquoted = (value: string): string =>
+  QUOTED.test(value) ? (value.match(/"[^"]*"|'[^']*'/g) ?? []).map((item) => item.slice(1, -1).trim()).join(',') : value
+
+/** Returns our keys without their prefix, or undefined if the thing is not to be listed. @throws ServiceError */
 export const ownKeys = (all: JsonObject): Keys | undefined => {
-  const own = keysBelow(all, PREFIX)
-  return Object.keys(own).length === 0 || /^(?:false|no|off|0)$/i.test(own.enable ?? '') ? undefined : own
+  const written = Object.entries(keysBelow(all, PREFIX))
+  const own = Object.fromEntries(written.map(([key, value]) => [key, unquoted(value)]))
+  return written.length > 0 && requireSwitch(`${PREFIX}enable`, own.enable ?? 'true') ? own : undefined
 }
 
 /** @throws ServiceError */
@@ -70,8 +82,6 @@ export const targetOfKeys = (own: Keys, place: Place, environment: Environment):
   return {
     ...target,
     ...((isIP(host) !== 0 || host.startsWith('[')) && { internalHost: host }),
-    // The platform knows whether it runs.
-    isUnchecked: false,
     place: place.scope?.name ?? '',
     scope: rest.name === undefined ? place.scope : undefined,
     warnings: [...target.warnings, ...idle.map((key) => `${PREFIX}${key} has no effect beside ${PREFIX}url`)],

@@ -5,7 +5,7 @@ import { likelySecrets } from '@rollcall/upstream'
 import type { Environment } from '../input.ts'
 import type { Target } from '../target.ts'
 import { Members } from './members.ts'
-import { IN_FILE, parseService, ServiceError } from './service.ts'
+import { IN_FILE, parseService, type ServiceContext, ServiceError } from './service.ts'
 
 export interface FilePlace {
   /** Start of relative paths. */
@@ -16,17 +16,22 @@ export interface FilePlace {
 }
 
 const MEMBERS = ['command', 'args', 'env', 'inherit_env', 'cwd']
-const spelling = { ...IN_FILE, others: MEMBERS }
 const VARIABLE = /(\$?)\$\{(\w+)(?::-([^}]*))?\}/g
 
 /** Like `parseService`, with the members of a program. @throws ServiceError */
-export const parseFileService = (written: JsonObject, own: JsonObject, place: FilePlace): Target => {
+export const parseFileService = (
+  written: JsonObject,
+  own: JsonObject,
+  place: FilePlace,
+  context: Pick<ServiceContext, 'spelling' | 'needsUrl'> = {},
+): Target => {
+  const spelling = { ...(context.spelling ?? IN_FILE), others: MEMBERS }
   const { command = null, args: _args, env: _env, inherit_env: _inherits, cwd: _cwd, ...rest } = written
   const { environment, mayStart } = place
   if (command === null) {
     const idle = MEMBERS.find((member) => own[member] !== undefined)
     if (idle !== undefined) throw new ServiceError(idle, `${idle} needs a command`)
-    return parseService(rest, environment, { own, spelling })
+    return parseService(rest, environment, { ...context, own, spelling })
   }
   const remote = ['url', 'connect'].find((member) => rest[member] !== undefined)
   if (remote !== undefined) throw new ServiceError(remote, `a service has a command or a ${remote}, not both`)
@@ -36,6 +41,9 @@ export const parseFileService = (written: JsonObject, own: JsonObject, place: Fi
   const target = parseService(local, environment, { own: {}, spelling })
   return { ...target, callable: undefined, warnings: ['its command runs only if the watcher has --start'] }
 }
+
+/** Returns a word that `command`, `args` and `cwd` pass on as it is. */
+export const literal = (word: string): string => word.replace(/\$\{\w+(?::-[^}]*)?\}/g, '$$$&')
 
 const programOf = (written: JsonObject, { folder, environment }: FilePlace): Partial<Target> => {
   const [args, env] = [written.args ?? [], written.env ?? {}]
@@ -60,7 +68,7 @@ const programOf = (written: JsonObject, { folder, environment }: FilePlace): Par
   return {
     command,
     env: variables,
-    inheritsEnv: new Members(written, undefined, '').choice('inherit_env', ['true', 'false']) !== 'false',
+    inheritsEnv: new Members(written, undefined, '').isOn('inherit_env') === true,
     cwd: resolve(folder, expand('cwd', written.cwd ?? '')),
     secrets: likelySecrets(command, variables),
     down: unset[0] && `it is not started, because the environment variable ${unset[0]} is not set`,

@@ -1,5 +1,5 @@
 /** Reads the single members of a service, as they were written. */
-import { isJsonObject, type Json, type JsonObject, parseDuration, parseHttpUrl, quoteText } from '@rollcall/protocol'
+import { isJsonObject, type Json, type JsonObject, parseDuration, quoteText } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
 
 const VARIABLE = /\$\{(\w+)(?::-([^}]*))?\}/g
@@ -13,6 +13,17 @@ export class ServiceError extends Error {
     super(message)
     this.member = member
   }
+}
+
+/** Returns undefined for any other word. */
+export const switchIn = (text: string): boolean | undefined =>
+  /^(?:true|yes|on|1)$/i.test(text) || (/^(?:false|no|off|0)$/i.test(text) ? false : undefined)
+
+/** A typo must not pass for either value. @throws ServiceError */
+export const requireSwitch = (member: string, text: string): boolean => {
+  const value = switchIn(text)
+  if (value === undefined) throw new ServiceError(member, `${member} is ${quoteText(text)}; expected true or false`)
+  return value
 }
 
 export class Members {
@@ -58,6 +69,12 @@ export class Members {
     throw new ServiceError(member, `${member} is ${quoteText(text)}; expected one of ${choices.join(', ')}`)
   }
 
+  /** Returns undefined if the switch is not set. */
+  isOn(member: string): boolean | undefined {
+    const text = this.text(member)
+    return text === undefined ? undefined : requireSwitch(member, text)
+  }
+
   period(member: string): number | undefined {
     const text = this.text(member)
     if (text === undefined) return undefined
@@ -70,35 +87,28 @@ export class Members {
     )
   }
 
-  url(member: string): string | undefined {
-    const text = this.text(member)
-    const expanded = text === undefined ? undefined : this.expand(text)
-    if (expanded === undefined) return undefined
-    const port = /^[^/]*:(\d+)(?:\/|$)/.exec(expanded)?.[1]
-    const whole = port === undefined ? expanded : `${port === '443' ? 'https' : 'http'}://${expanded}`
-    const url = parseHttpUrl(whole, { field: member, ofEntity: true })
-    if (url.ok) return whole
-    throw new ServiceError(
-      member,
-      member === 'url' ? url.message : `${member} is not an http or https URL without a login`,
-    )
-  }
-
-  /** Replaces variables with their values. Returns undefined if one is unset. */
-  expand(text: string): string | undefined {
+  /**
+   * Replaces variables with their values. Returns undefined if one is unset.
+   * @param shown returns what stands for a value. It also gets the result so far.
+   */
+  expand(text: string, shown?: (name: string, value: string, before: string) => string): string | undefined {
     const environment = this.#environment
     if (environment === undefined) return text
     for (const [, name = ''] of text.matchAll(/\$(\w+)/g))
       if (name.startsWith(this.#prefix) && Object.hasOwn(environment, name)) this.bare.add(name)
     let isWhole = true
-    const expanded = text.replace(VARIABLE, (_, name: string, fallback: string | undefined) => {
+    let expanded = ''
+    let end = 0
+    for (const { 0: all, 1: name = '', 2: fallback, index } of text.matchAll(VARIABLE)) {
       const isAllowed = name.startsWith(this.#prefix)
       const value = (isAllowed && environment[name]?.trim()) || fallback
       const why = isAllowed ? 'is not set' : `does not start with ${this.#prefix}`
       if (value === undefined) this.unset.add(`the environment variable ${name} ${why}`)
       isWhole &&= value !== undefined
-      return value ?? ''
-    })
-    return isWhole ? expanded : undefined
+      expanded += text.slice(end, index)
+      expanded += value && shown ? shown(name, value, expanded) : (value ?? '')
+      end = index + all.length
+    }
+    return isWhole ? expanded + text.slice(end) : undefined
   }
 }

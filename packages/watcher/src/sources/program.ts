@@ -14,6 +14,7 @@ export interface ServiceOptions {
   readonly id?: string
   readonly team?: string
   readonly protocol?: 'mcp' | 'a2a' | 'http'
+  readonly detect?: boolean
   readonly check?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly connect?: string

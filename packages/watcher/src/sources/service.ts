@@ -8,34 +8,50 @@ import {
   type Json,
   type JsonObject,
   LIMITS,
+  nearestName,
   type ProfileField,
   quoteText,
   SERVER_NAME_LABEL,
   type Tool,
+  withOpenUrls,
 } from '@rollcall/protocol'
+import { hasCallerValue, splitOff } from '@rollcall/serving'
+import { likelyKeys } from '@rollcall/upstream'
 import type { Environment } from '../input.ts'
 import { offerOf } from '../offers/offer.ts'
 import { type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
+import { type Address, addressIn } from './addresses.ts'
+import { checkOf } from './check.ts'
 import { LOGIN_MEMBERS, withCallerValues, withLogin } from './for-callers.ts'
 import { idleMembers } from './idle-members.ts'
-import { Members, ServiceError } from './members.ts'
+import { Members, ServiceError, switchIn } from './members.ts'
 
 export { ServiceError }
 
 /** How a source spells the members of a service. */
 export interface Spelling {
-  /** Goes before the name of each member. */
-  readonly prefix: string
+  /** Returns how the owner writes a member. */
+  readonly nameOf: (member: string) => string
   readonly optionNames: OptionNames
   /** Members that the source has read itself. */
   readonly others?: readonly string[]
+  /** The source knows when a program starts. */
+  readonly knowsStarts?: boolean
   /** Other variables are withheld. */
   readonly variablePrefix?: string
 }
 
 export const IN_FILE: Spelling = {
-  prefix: '',
-  optionNames: { name: 'name', path: 'url', check: 'check', headers: 'headers', privateTools: 'private_tools: true' },
+  nameOf: (member) => member,
+  optionNames: {
+    name: 'name',
+    path: 'url',
+    check: 'check',
+    headers: 'headers',
+    env: 'env',
+    wholeUrl: 'set it as both url and connect',
+    privateTools: 'private_tools: true',
+  },
 }
 
 const RECORD_MEMBERS = ['summary', 'category', 'tags', 'version', 'labels', 'transport', 'server_json'] as const
@@ -47,6 +63,7 @@ const MEMBERS: readonly string[] = [
     'url',
     'connect',
     'protocol',
+    'detect',
     'check',
     'headers',
     'interval',
@@ -66,20 +83,24 @@ const MEMBERS: readonly string[] = [
 ]
 const KINDS = ['mcp', 'a2a', 'http'] as const
 
+export interface ServiceContext {
+  readonly spelling?: Spelling
+  /** The members that the service sets itself. Defaults for many services are expected not to suit all. */
+  readonly own?: JsonObject
+  /** The members of a server that the watcher runs. */
+  readonly program?: Partial<Target>
+  /** False for an instance that is registered already, and may have no URL. */
+  readonly needsUrl?: boolean
+}
+
 /**
  * @param environment undefined to leave variables as they are.
- * @param own the members that the service sets itself. Defaults for many services are expected not to suit all.
- * @param program the members of a server that the watcher runs.
  * @throws ServiceError
  */
 export const parseService = (
   written: JsonObject,
   environment: Environment | undefined,
-  {
-    spelling = IN_FILE,
-    own = written,
-    program,
-  }: { readonly spelling?: Spelling; readonly own?: JsonObject; readonly program?: Partial<Target> } = {},
+  { spelling = IN_FILE, own = written, program, needsUrl = true }: ServiceContext = {},
 ): Target => {
   const entry = new Members(written, environment, spelling.variablePrefix ?? '')
   const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
@@ -91,47 +112,70 @@ export const parseService = (
   const name = entry.text('name')
   if (name === undefined) throw new ServiceError('name', 'name is missing')
   const id = entry.text('id') ?? ''
-  const url = entry.url('url')
+  const hasConnect = entry.text('connect') !== undefined
+  // Beside `connect`, the owner has said which URL is for callers, so an id in its path can stay.
+  const url = addressIn(entry, 'url', { hiding: hasConnect ? 'evident' : 'doubtful' })
   if (entry.unset.size > 0) throw new ServiceError('url', `url needs a value: ${[...entry.unset].join('; ')}`)
   const isLocal = entry.choice('transport', ['streamable-http', 'sse', 'stdio']) === 'stdio'
-  if ((url ?? entry.text('connect') ?? written.server_json ?? undefined) === undefined && !isLocal)
+  if ((url ?? written.server_json ?? undefined) === undefined && !hasConnect && !isLocal && needsUrl)
     throw new ServiceError('url', `${quoteText(name)} has no url`)
-  const address = entry.url('connect') ?? url
-  const check = program === undefined ? checkOf(entry, address) : undefined
+  const server = addressIn(entry, 'connect') ?? url
+  const address = server?.whole
+  const isUnread = entry.isOn('detect') === false
+  const { check, at: checked } = program === undefined ? checkOf(entry, server, isUnread) : {}
   const isMcp = (entry.text('transport') ?? written.server_json ?? undefined) !== undefined
-  const checked = KINDS.find((kind) => kind !== 'http' && kind === entry.text('check')?.toLowerCase())
-  const protocol = entry.choice('protocol', KINDS) ?? checked ?? (isMcp ? 'mcp' : undefined)
-  const headers = headersOf(entry)
+  const spoken = KINDS.find((kind) => kind !== 'http' && kind === entry.text('check')?.toLowerCase())
+  const protocol = entry.choice('protocol', KINDS) ?? spoken ?? (isMcp ? 'mcp' : undefined)
+  const given = headersOf(entry)
+  const headers = withLoginOf(server, given)
+  const hasOwnHeaders =
+    typeof check === 'object' && checked !== undefined && checked.authorization !== server?.authorization
+  const checkHeaders = hasOwnHeaders ? withLoginOf(checked, given) : undefined
+  const { fields, places } = withOpenUrls(fieldsOf(entry, { name, id, url: url?.open, protocol }))
+  const addresses = [server, checked].flatMap((one) => one ?? [])
+  const keys = [headers, checkHeaders ?? {}].flatMap((sent) =>
+    likelyKeys(
+      addresses.map(({ whole }) => whole),
+      splitOff(sent, hasCallerValue)[0],
+      addresses.flatMap(({ secrets }) => secrets),
+    ),
+  )
   const target = {
     name,
     id,
     team: foldHandle(entry.text('team') ?? '') || undefined,
-    fields: fieldsOf(entry, { name, id, url, protocol }),
+    fields,
     tools: valid('tools', written.tools ?? null) === null ? undefined : (written.tools as readonly Tool[]),
     address,
-    isSecretUrl: address !== undefined && hidesMore(address, url),
+    isSecretUrl: address !== undefined && hidesMore(address, url?.open),
+    secrets: [...new Set(keys)],
     protocol,
-    check,
+    isUnread,
+    check: hasOwnHeaders ? { ...check, headers: splitOff(checkHeaders ?? {}, hasCallerValue)[0] } : check,
     headers,
-    publishesPrivateTools: entry.choice('private_tools', ['true', 'false']) === 'true',
+    publishesPrivateTools: entry.isOn('private_tools') === true,
     callable: callableOf(entry),
     ...(own.callable === undefined && written.callable !== undefined && { isCallableByDefault: true }),
-    isShared: entry.choice('shared', ['true', 'false']) === 'true',
+    isShared: entry.isOn('shared') === true,
     intervalMs: entry.period('interval'),
     timeoutMs: entry.period('timeout'),
     startPeriodMs: entry.period('start_period'),
-    isUnchecked: check === 'none',
-    refreshMs: entry.text('refresh')?.toLowerCase() === 'never' ? Number.POSITIVE_INFINITY : entry.period('refresh'),
+    refreshMs:
+      isUnread || entry.text('refresh')?.toLowerCase() === 'never' ? Number.POSITIVE_INFINITY : entry.period('refresh'),
     optionNames: spelling.optionNames,
-    down: address === undefined && entry.text('connect') !== undefined ? 'its address is not set' : undefined,
+    down: address === undefined && hasConnect ? 'its address is not set' : undefined,
     ...program,
   }
   const unset = [...entry.unset].map((reason) => `${reason}; checks go without it`)
   const bare = [...entry.bare].map(
     (name) => `$${name} is sent as it is; write \${${name}} for the environment variable`,
   )
-  const warnings = [...unset, ...bare, ...idleMembers(own, target, spelling.prefix)]
-  return withLogin(withCallerValues({ ...target, warnings }), entry, own, spelling.prefix)
+  const hidden = [
+    ...places.map((place) => `${place} looks like a secret, and is not published`),
+    ...doubtAbout(entry, url, spelling),
+  ]
+  const warnings = [...unset, ...bare, ...hidden, ...idleMembers(own, target, spelling)]
+  return withLogin(withCallerValues({ ...target, warnings }), entry, own, spelling.nameOf)
 }
 
 const valid = (field: ProfileField, value: Json, member: string = field): Json => {
@@ -176,42 +220,45 @@ const fieldsOf = (
   }
 }
 
+/** Words that are meant as a switch. As the name of a tool, they would offer a service that was to be closed. */
+const LIKE_SWITCH = /^(?:(?:dis|en)abled?|none|null|nil|never|always|all|nope|[ynft]|-?\d+)$/i
+
 const callableOf = (entry: Members): Target['callable'] => {
-  const tools = entry.list('callable')
-  const word = Array.isArray(entry.written.callable) ? '' : (tools?.join() ?? 'false')
-  if (/^(?:false|no|off|0)$/i.test(word)) return undefined
+  const [resources, roots] = [entry.isOn('resources'), entry.isOn('roots')]
+  const word = Array.isArray(entry.written.callable) ? '' : (entry.text('callable') ?? 'false')
+  const isOn = switchIn(word)
+  if (isOn === false) return undefined
+  const isTypo = word.length <= 5 && /^[tf]/i.test(word) && nearestName(word, ['true', 'false']) !== undefined
+  if (isOn === undefined && (isTypo || LIKE_SWITCH.test(word)))
+    throw new ServiceError(
+      'callable',
+      `callable is ${quoteText(word)}; expected true, false or names of tools. For a tool of this name, write a comma after it`,
+    )
   // An empty `allow:` must not pass for an absent one, which allows more.
   const allowed = entry.list('allow') ?? (Object.hasOwn(entry.written, 'allow') ? [] : undefined)
-  const isOn = (member: string): boolean => entry.choice(member, ['true', 'false']) === 'true'
-  const offer = offerOf(/^(?:true|yes|on|1)$/i.test(word) ? undefined : tools, allowed, {
-    resources: isOn('resources'),
-    roots: isOn('roots'),
-  })
+  const offer = offerOf(isOn ? undefined : entry.list('callable'), allowed, { resources, roots })
   if (typeof offer !== 'string') return offer
   throw new ServiceError(offer.startsWith('cannot allow') ? 'allow' : 'callable', offer)
 }
 
-const checkOf = (entry: Members, address: string | undefined): Target['check'] => {
-  const text = entry.text('check')
-  const word = text?.toLowerCase()
-  if (text === undefined || word === undefined) return address === undefined ? 'none' : undefined
-  if (word === 'none') return word
-  if (word.startsWith('tcp://')) {
-    const url = entry.expand(text)
-    if (url === undefined) return undefined
-    if (URL.canParse(url) && new URL(url).port !== '') return { kind: 'tcp', url }
-    throw new ServiceError('check', 'check is not of the form tcp://HOST:PORT')
-  }
-  if (/^https?:|^\$\{/.test(word)) {
-    const url = entry.url('check')
-    return url === undefined ? undefined : { kind: 'http', url }
-  }
-  if (!text.startsWith('/') && ![...KINDS, 'tcp'].includes(word))
-    throw new ServiceError('check', 'check is invalid; expected http, tcp, mcp, a2a, none, a path or a URL')
-  if (address === undefined || word === 'mcp' || word === 'a2a') return address === undefined ? 'none' : undefined
-  const { origin, hostname, port, protocol } = new URL(address)
-  if (word === 'tcp') return { kind: 'tcp', url: `tcp://${hostname}:${port || (protocol === 'https:' ? 443 : 80)}` }
-  return { kind: 'http', url: word === 'http' ? address : origin + (entry.expand(text) ?? '') }
+/** A key in a URL is hidden without a word. What may as well be an id gets a warning, because callers may need it. */
+const doubtAbout = (entry: Members, url: Address | undefined, { optionNames }: Spelling): readonly string[] => {
+  if (url === undefined) return []
+  const evident = addressIn(entry, 'url', { hiding: 'evident' })?.open
+  if (evident === undefined)
+    return ['it is registered without a URL, because a variable in its host has the name of a secret']
+  if (url.open === evident) return []
+  return [
+    `it is registered with ${url.open ?? 'no URL'}, because the rest may be a secret; to publish the whole URL, ${optionNames.wholeUrl}`,
+  ]
+}
+
+/** HTTP clients send the login of a URL as a header. */
+const withLoginOf = (url: Address | undefined, headers: Target['headers']): Target['headers'] => {
+  if (url?.authorization === undefined) return headers
+  if (Object.keys(headers).some((name) => /^authorization$/i.test(name)))
+    throw new ServiceError('headers', 'the login of a URL is sent as the header Authorization; remove one of the two')
+  return { ...headers, authorization: url.authorization }
 }
 
 /** Leaves out a header whose variable is unset: a server that then asks for a login is still alive. */

@@ -14,14 +14,14 @@ import { READ_ALWAYS, TOOL_LISTS, unreadIn } from './unread.ts'
 export interface Surroundings {
   readonly place: Place
   readonly variables: Variables
-  /** Variables that the editor passes on, besides those of its environment. */
+  /** Variables that the editor has besides those of its environment. */
   readonly loaded: Environment
   readonly isCallable: boolean
 }
 
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
 
-const SETTINGS = ['env', 'environment', 'envFile', 'cwd']
+const SETTINGS = ['env', 'environment', 'env_vars', 'envFile', 'cwd']
 
 const withoutCommand = (server: JsonObject): string => {
   const typo = Object.keys(server).find(
@@ -84,10 +84,16 @@ export const readLocal = (
   else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
   else {
-    const environment = { ...loaded, ...own }
-    const unset = given.flatMap(([name]) =>
-      (environment[name] ?? place.environment[name]) === undefined ? [name] : [],
+    // The shell can stand in for an input of the editor. Codex passes on the variables in `env_vars`.
+    const outer = { ...loaded, ...place.environment }
+    const named = [...given.map(([name]) => name), ...wordsIn(local.env_vars)].filter(
+      (name) => outer[name] !== undefined,
     )
+    const environment = { ...Object.fromEntries(named.map((name) => [name, outer[name]])), ...own }
+    const unset = given.flatMap(([name]) => (environment[name] === undefined ? [name] : []))
+    const withheld = Object.keys(loaded).filter((name) => !Object.hasOwn(environment, name))
+    if (withheld.length > 0)
+      draft.notes.push(`does not get ${withheld.join(', ')} of the editor's .env; name those that it needs in its env`)
     draft.program = { command, environment, folder, unset }
   }
 }

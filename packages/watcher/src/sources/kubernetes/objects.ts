@@ -27,6 +27,15 @@ export type Service =
 
 /** Returns undefined for a Service that is not to be listed. */
 export const serviceOf = (object: JsonObject, environment: Environment): Service | undefined => {
+  try {
+    return validServiceOf(object, environment)
+  } catch (error) {
+    if (error instanceof ServiceError) return { problem: error.message }
+    throw error
+  }
+}
+
+const validServiceOf = (object: JsonObject, environment: Environment): ValidService | undefined => {
   const { name, namespace, annotations, creationTimestamp } = objectIn(object.metadata)
   const keys = ownKeys(objectIn(annotations))
   if (keys === undefined) return undefined
@@ -43,22 +52,17 @@ export const serviceOf = (object: JsonObject, environment: Environment): Service
     const target = targetOfKeys(own, placeAt(podPort), environment)
     return { ...target, warnings: [...target.warnings, ...idle] }
   }
-  try {
-    const target = targetAt()
-    const dialed =
-      target.callable === undefined || (own.url ?? own.connect) !== undefined ? undefined : portOf(spec, own.port)
-    const service = {
-      target,
-      hasEndpoints: spec.type !== 'ExternalName',
-      dialed: dialed && { portName: String(dialed.name ?? ''), address: String(spec.clusterIP) },
-    }
-    const port = spec.clusterIP === 'None' && own.url === undefined ? portOf(spec, own.port) : undefined
-    if (port === undefined || !objectsIn(spec.ports).includes(port)) return service
-    return { ...service, headless: { portName: String(port.name ?? ''), port: likelyPodPort(port), targetAt } }
-  } catch (error) {
-    if (error instanceof ServiceError) return { problem: error.message }
-    throw error
+  const target = targetAt()
+  const dialed =
+    target.callable === undefined || (own.url ?? own.connect) !== undefined ? undefined : portOf(spec, own.port)
+  const service = {
+    target,
+    hasEndpoints: spec.type !== 'ExternalName',
+    dialed: dialed && { portName: String(dialed.name ?? ''), address: String(spec.clusterIP) },
   }
+  const port = spec.clusterIP === 'None' && own.url === undefined ? portOf(spec, own.port) : undefined
+  if (port === undefined || !objectsIn(spec.ports).includes(port)) return service
+  return { ...service, headless: { portName: String(port.name ?? ''), port: likelyPodPort(port), targetAt } }
 }
 
 /** Stands in until a slice tells. */
