@@ -92,7 +92,7 @@ x-instance: &instance
   volumes: ["checkout:/data:ro", "demo-token:/demo:ro"]
   command:
     - ROLLCALL_SERVICE=$$(cat /data/secret) exec node /app/packages/cli/dist/dev/container.js checkout 7003
-      run --url http://$$(hostname):7003/mcp --check auto --category demo
+      run --url http://$$(hostname):7003/mcp --category demo
 
 services:
   # Creates the cluster key at the first start, admits the nodes, passes a handover on to them, and ends.
@@ -185,7 +185,7 @@ services:
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
       - exec node /app/packages/cli/dist/dev/container.js inventory 7001
-        run --name inventory --url http://demo-agent-1:7001/mcp --check auto --category demo --tags demo,first
+        run --name inventory --url http://demo-agent-1:7001/mcp --category demo --tags demo,first
         --summary 'Knows the products of the shop and their stock'
 
   demo-agent-2:
@@ -197,7 +197,7 @@ services:
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
     command:
       - exec node /app/packages/cli/dist/dev/container.js shipping 7002
-        run --name shipping --url http://demo-agent-2:7002/mcp --check auto --category demo --tags demo,second
+        run --name shipping --url http://demo-agent-2:7002/mcp --category demo --tags demo,second
         --summary 'Quotes prices and delivery times for parcels'
 
   # Creates the service demo/checkout at the first start, and ends.

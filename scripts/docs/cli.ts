@@ -24,7 +24,7 @@ const NOTES: Readonly<Record<string, string>> = {
 that case a truncated tail would go undetected. Only \`ok\` exits with 0. An empty chain is \`ok\` if a connected node remembers no link of it.
 
 The command asks the other nodes itself, at the URLs that they announce. Your token goes only to the URLs of \`--registry\` and
-\`--node\`. In a private cluster, or outside the network of the nodes, name each node with \`--registry\`. Without a witness, the
+\`--node\`. In a closed cluster, or outside the network of the nodes, name each node with \`--registry\`. Without a witness, the
 output gives the cause and the remedy for each other node; with \`--json\`, they are in \`advice\`.`,
   doctor: `The checks are dns, tcp, tls, http, clock, websocket, hello, beat, record, status, second node, instances, key and cluster.
 The last fails if a member is missing, the nodes have not converged, or a warning is severe. Each result is
