@@ -58,8 +58,8 @@ export const PROGRAMS: readonly Program[] = [
     isLibrary: false,
     start: (env) => {
       const options = ['--url', env.URL ?? '', '--summary', 'ours', '--drain', '0']
-      // Nothing listens at the URL, and the command stands for a server that is healthy.
-      const own = ['--no-detect', '--check', 'none', ...(env.NAME === undefined ? [] : ['--name', env.NAME])]
+      // Nothing listens at the URL of an instance.
+      const own = env.NAME === undefined ? ['--no-detect', '--check', 'none'] : ['--name', env.NAME]
       return node([ROLLCALL, 'run', ...options, ...own, '--', ...COMMAND], env)
     },
   },
