@@ -112,6 +112,20 @@ test('a node with a small heap refuses what it has no room for, and serves anoth
         })
       }
 
+    // Without a length, a small call must not keep the room of a large one while it runs.
+    held = 0
+    const chunked = []
+    while (chunked.length < 30) {
+      const call = request(`${full.url}/v1/calls`, { method: 'POST', agent: false, headers }).on(
+        'error',
+        () => undefined,
+      )
+      call.write(byId('{}'))
+      chunked.push(call.end())
+      await until(30_000, `${chunked.length} small calls`, async () => held === chunked.length)
+    }
+    for (const call of chunked) call.destroy()
+
     // The relay passes bodies on as they arrive, here to a server that never reads them.
     let arrived = 0
     const site = createServer((asked, answer) => (asked.method === 'POST' ? arrived++ : answer.end('here'))).listen(

@@ -25,11 +25,9 @@ export const takeRawBodies = (app: FastifyInstance, heapBytesMax: number): void 
   const responses = new WeakMap<FastifyRequest, ServerResponse>()
   const parse: FastifyBodyParser<Buffer> = (request, body, done) => {
     const response = responses.get(request)
-    if (
-      body.length <= FREE_BYTES ||
-      response === undefined ||
-      budget.hold(response, callerKeyOf(request), heapOf(body))
-    )
+    // A body without a length has reserved more than a small one needs.
+    const bytes = body.length <= FREE_BYTES ? 0 : heapOf(body)
+    if (response === undefined || budget.hold(response, callerKeyOf(request), bytes) || bytes === 0)
       return asText(request, body, done)
     done(new FailureError(NO_ROOM))
   }
@@ -49,8 +47,9 @@ export const takeRawBodies = (app: FastifyInstance, heapBytesMax: number): void 
     // Fastify rejects an invalid Content-Type before it calls a custom parser.
     headers['content-type'] = hasContents ? CONTENTS_MEDIA_TYPE : 'application/json'
     if (!hasContents || length <= FREE_BYTES) return done()
-    // A large body needs its room before it arrives. Without a length, it may be of any size.
-    const bytes = leastHeapOf(Math.min(length, LIMITS.contentRequestBytesMax))
+    // A large body needs its room before it arrives. One without a length is usually small, so it gets room only for its bytes.
+    const largest = LIMITS.contentRequestBytesMax
+    const bytes = Number.isFinite(length) ? leastHeapOf(Math.min(length, largest)) : largest
     done(budget.hold(reply.raw, callerKeyOf(request), bytes) ? undefined : new FailureError(NO_ROOM))
   })
   app.addHook('onSend', (_request, reply, payload, done) => {
