@@ -234,6 +234,32 @@ test('the watch subscribes before it lists, in a version that the engine has, an
     )
   }))
 
+test('a container with a label that cannot be read keeps no other from being listed', () =>
+  inFolder(async (at) => {
+    const invalid = container(2, { 'rollcall.enable': 'disabled' }, { Status: 'Up 1 minute' })
+    const answers = { version: { ApiVersion: '1.44' }, 'containers/json': [container(1), invalid], json: {} }
+    const server = createServer(({ url }, response) => {
+      const [, answer] = Object.entries(answers).find(([end]) => url.split('?')[0].endsWith(end)) ?? []
+      if (answer === undefined) response.flushHeaders()
+      else response.end(JSON.stringify(answer))
+    }).listen(at('engine.sock'))
+    await once(server, 'listening')
+    const [end, seen] = [new AbortController(), []]
+    const listener = {
+      want: (services) => end.abort(seen.push(...services.map(({ id }) => id))),
+      warn: (problem) => seen.push(problem) > 1 && end.abort(),
+    }
+    await dockerSource(new DockerEngine({ DOCKER_HOST: `unix://${at('engine.sock')}` }), {}).follow(
+      listener,
+      end.signal,
+    )
+    server.close().closeAllConnections()
+    assert.deepEqual(seen, [
+      'container shop-web-2: rollcall.enable is "disabled"; expected true or false',
+      'shop-web-1',
+    ])
+  }))
+
 test('a service may have a URL on which a server only listens', () => {
   const [service] = parse('services:\n  a: { url: "http://0.0.0.0:5000" }')
   assert.equal(service?.fields.entity_url, 'http://0.0.0.0:5000')

@@ -1,6 +1,6 @@
 /** Finds the health of containers. Docker's list has it in `Status`, but Podman tells it only for a single container. */
 import type { JsonObject } from '@rollcall/protocol'
-import { objectIn, ownKeys } from '../keys.ts'
+import { keysBelow, objectIn, PREFIX } from '../keys.ts'
 import type { DockerEngine } from './engine.ts'
 
 /** An event may get lost. */
@@ -73,5 +73,5 @@ export class Inspector {
 
 const lacksHealth = (container: JsonObject): boolean =>
   container.State === 'running' &&
-  ownKeys(objectIn(container.Labels)) !== undefined &&
+  Object.keys(keysBelow(objectIn(container.Labels), PREFIX)).length > 0 &&
   healthOf(container) === undefined
