@@ -96,10 +96,10 @@ describe('checks and readings', { concurrency: true, skip: withoutSdk }, async (
     const { entity_url: url, tools_count: tools } = await shown('bare', isActive)
     assert.deepEqual([url, tools], [bare.url, 1])
     assert.equal((await shown('api', isActive)).entity_url, api.url)
-    await shown('nothing', hasFailed)
+    await shown('nothing', isActive)
     await watcher.printed(/bare: .* registered with the path \/mcp; for another path, set url/)
     await watcher.printed(/api: .* \/health is checked; to check something else, set check/)
-    await watcher.printed(/nothing: .* answered 404; for another path, set url/)
+    await watcher.printed(/nothing: .* only that a server listens; for a better check, set check/)
   })
 
   test('a server that takes 5.5 s for each answer stays up', async () => {

@@ -18,3 +18,15 @@ for (const status of [404, 405, 501])
     methods.length = 0
     assert.deepEqual([(await probe.check()).outcome, methods], ['needs_login', ['GET']])
   })
+
+test('404 everywhere passes for an API without a root, and not for a server that has answered before', async (t) => {
+  let status = 404
+  const server = createServer((_, response) => response.writeHead(status).end())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const probe = new UrlProbe(`http://127.0.0.1:${server.address().port}`, { guessesPath: true })
+  const passes = []
+  for (status of [404, 404, 200, 404])
+    passes.push([await probe.read(), await probe.check()].map(({ outcome }) => outcome === 'answers').join())
+  assert.deepEqual(passes, ['true,true', 'true,true', 'true,true', 'false,false'])
+})

@@ -36,6 +36,7 @@ export class UrlProbe implements Probe {
   /** Tried first, so that a reading sends no request that the server is known to refuse. */
   #dialect: McpOpening['dialect']
   readonly #reader: McpReader
+  #hadAnswer = false
 
   constructor(url: string, options: UrlProbeOptions = {}) {
     this.#url = url
@@ -64,6 +65,7 @@ export class UrlProbe implements Probe {
       return found.status === 404 ? ((await this.#guess(request, known)) ?? found) : found
     })
     const detection: Detection = { ...known, ...result, guessedPath: this.#guessedPath }
+    this.#hadAnswer ||= isAlive(detection) && detection.guessedPath !== '/'
     if (detection.kind !== 'http') this.#kind ??= detection.kind
     const { problem } = detection
     return { ...detection, kind: detection.kind ?? this.#kind, problem: problem && publishable(problem, options) }
@@ -149,8 +151,8 @@ export class UrlProbe implements Probe {
     if (kind === 'mcp') return undefined
     const url = below(request.url, '/health')
     const result = await checkHttp({ ...request, url })
-    // Many APIs have no page at their root. One that was an MCP server before is missing, however.
-    if (result.status === 404 && this.#kind !== undefined && this.#kind !== 'http') return undefined
+    // Many APIs have no page at their root. If this one had an answer before, the 404 is that of a proxy that has lost it.
+    if (result.status === 404 && this.#hadAnswer) return undefined
     if (result.status === 404) {
       this.#guessedPath = '/'
       this.#check = { kind: 'http', url: request.url, expects404: true }
