@@ -63,6 +63,7 @@ test('P4d: the revocation of a leaver fails until their instances are out of rou
   assert.match(await done(/Run `rollcall (.*?)`/.exec(refused.stderr)[1], asAdmin), /took 2 instances out of routing$/)
   await eventually('no route', async () => (await surfacesWith('ledger', port)).length === 0)
   await isRouted('ledger', otherPort)
+  const unroutedByMs = Date.now()
   await done(`token revoke ${idOf(leaver)}`, asAdmin)
   assert.match(await done('audit log', asAdmin), /on-call .* took payments\/ledger .* out of routing/)
   await cluster.stop(c)
@@ -70,7 +71,9 @@ test('P4d: the revocation of a leaver fails until their instances are out of rou
   await isRouted('ledger', otherPort)
   assert.deepEqual(await surfacesWith('ledger', port), [])
   const { instances } = await (await fetch(`${c.url}/v1/services/payments/ledger`)).json()
-  assert.match(instances.find(({ state }) => state === 'stopped').cause, /its token was revoked/)
+  const { cause, since } = instances.find(({ state }) => state === 'stopped')
+  assert.match(cause, /its token was revoked/)
+  assert.ok(Date.parse(since) <= unroutedByMs, since)
 
   token = await mint.payments()
   await listed('ledger', 2)

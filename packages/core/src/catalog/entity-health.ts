@@ -65,7 +65,9 @@ export const entityHealth = (state: RegistryState, entity: EntityState, nowMs: n
 const REPORT_MS = 2_000
 
 /** Estimates when an entity that is not healthy stopped being so, or was registered if it never was. */
-export const endMsOf = ({ settings }: RegistryState, { entry, live }: EntityState): number => {
+export const endMsOf = ({ settings, unrouted }: RegistryState, { entry, live }: EntityState): number => {
+  const unroutedMs = unrouted.sinceMs(entry)
+  if (unroutedMs !== undefined) return unroutedMs
   const beat = beatOfUse(live)
   if (beat === undefined) return recordIn(entry)?.registeredAtMs ?? 0
   if (beat.status === 'inactive') return beat.timeMs

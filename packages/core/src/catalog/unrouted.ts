@@ -19,8 +19,8 @@ export const takenOverMsOf = (record: EntityRecord): number | undefined =>
 
 export class Unrouted {
   readonly #teams: ManagedTeams
-  /** The latest write of each instance that a revoked token has made. */
-  readonly #writtenMs = new Map<EntityId, number>()
+  /** For each instance, the latest write that a revoked token has made, and the time of the rule about that write. */
+  readonly #latest = new Map<EntityId, { readonly writtenMs: number; readonly ruledMs: number }>()
   /** Each heartbeat asks, and the answer needs all operations of the record decoded. */
   readonly #takenOverMs = new WeakMap<EntityRecord, number>()
 
@@ -29,14 +29,20 @@ export class Unrouted {
   }
 
   /** Returns the instance that the rule concerns, if any. */
-  applyRule(rule: RuleKey): EntityId | undefined {
+  applyRule(rule: RuleKey & { readonly timeMs: number }): EntityId | undefined {
     const { id, writtenMs = 0 } = unroutingBy(rule) ?? {}
-    if (id !== undefined) this.#writtenMs.set(id, Math.max(writtenMs, this.#writtenMs.get(id) ?? 0))
+    if (id !== undefined && writtenMs >= (this.#latest.get(id)?.writtenMs ?? 0))
+      this.#latest.set(id, { writtenMs, ruledMs: rule.timeMs })
     return id
   }
 
+  /** Returns undefined for an instance that is not out of routing. */
+  sinceMs(entry: Entry): number | undefined {
+    return this.has(entry) ? this.#latest.get(entry.id)?.ruledMs : undefined
+  }
+
   has(entry: Entry): boolean {
-    const writtenMs = this.#writtenMs.get(entry.id)
+    const writtenMs = this.#latest.get(entry.id)?.writtenMs
     if (writtenMs === undefined) return false
     const record = recordIn(entry)
     if (record === undefined || record.registeredAtMs > writtenMs) return false
