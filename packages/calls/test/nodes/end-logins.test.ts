@@ -41,6 +41,11 @@ test('a command that asks all nodes names each URL once, and says that a login m
   }
 })
 
+const { applied, done } = operatorOf(join(cluster.folder, 'cluster.key'), () => a)
+const policyWith = (scopes) =>
+  `[access]\ndashboard_client_id = "rollcall"\n[[access.issuers]]\nissuer = "${issuer.url}"\naudiences = ["${AUDIENCE}"]\n` +
+  `[[access.grants]]\nclaims = { groups = "staff" }\nscopes = ${JSON.stringify(scopes)}\n`
+
 test('P8: a policy that takes the scope call from a login ends its running call, and its session serves no further one', async () => {
   const post = async (path, form) =>
     (await fetch(issuer.url + path, { method: 'POST', body: new URLSearchParams(form) })).json()
@@ -49,10 +54,6 @@ test('P8: a policy that takes the scope call from a login ends its running call,
   await eventually('a session', async () => (await session.begin()).status === 200)
   const running = session.ask('tools/call', { name: 'wait', arguments: {}, _meta: { progressToken: 1 } })
   await eventually('the call', () => workshop.waiting.size === 1)
-  const { applied } = operatorOf(join(cluster.folder, 'cluster.key'), () => a)
-  const policyWith = (scopes) =>
-    `[access]\ndashboard_client_id = "rollcall"\n[[access.issuers]]\nissuer = "${issuer.url}"\naudiences = ["${AUDIENCE}"]\n` +
-    `[[access.grants]]\nclaims = { groups = "staff" }\nscopes = ${JSON.stringify(scopes)}\n`
   await applied(policyWith(['search']))
   assert.match((await running).error.message, /may have run/)
   assert.equal((await session.send({ id: 2, method: 'tools/list' })).status, 403)
@@ -102,4 +103,22 @@ test("Q7: the object id that Entra shows to admins ends a person's login", async
   assert.equal((await call()).stdout, 'hi')
   await revoke('object-7')
   assert.match((await call()).stderr, /an admin has ended this login/)
+})
+
+test('ending the logins of a person fails while an instance that they registered gets requests', async () => {
+  issuer.claims = { sub: 'leaver' }
+  await applied(policyWith(['search', 'register']))
+  await cluster.command('login --device')
+  const key = join(cluster.folder, 'own.json')
+  const registered = await cluster.command(`register --key ${key} --name own --url http://own.test`)
+  assert.equal(registered.code, 0, registered.stderr)
+  const { code, stderr } = await revoke('leaver')
+  assert.equal(code, 1)
+  assert.match(
+    stderr,
+    /^rollcall: instances_left: ended .* 1 instance that the person registered can still get requests \(own\)/m,
+  )
+  assert.equal((await revoke('leaver --keep-instances')).code, 0)
+  await done(/`rollcall (remove .*?)`/.exec(stderr)[1])
+  assert.equal((await revoke('leaver')).code, 0)
 })

@@ -2,9 +2,11 @@
 import type { RuleOutcomeJson } from '@rollcall/answers'
 import { quoteText } from '@rollcall/protocol'
 import { adminClient, adminToken } from '../credentials/admin-token.ts'
-import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
+import type { RevokeOptions } from '../credentials/token-instances.ts'
+import { reportRestriction } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { findPeople, type Person } from './find-people.ts'
+import { requireNoInstances } from './login-instances.ts'
 
 const NEW_LOGIN = 'the person can still start a new login; to prevent that, disable their account at the issuer'
 
@@ -15,7 +17,7 @@ const NOBODY = {
 }
 
 /** @param subject `ISSUER#SUB` or `ISSUER#NAME` */
-export const endLogins = async (context: Context, subject: string, options: StrictOptions): Promise<number> => {
+export const endLogins = async (context: Context, subject: string, options: RevokeOptions): Promise<number> => {
   const token = await adminToken(context, 'Ending logins')
   const end = (one: string): Promise<RuleOutcomeJson> =>
     context.change(`ended any logins of ${one}`, adminClient(context, token).endLogins(one, token))
@@ -28,7 +30,7 @@ export const endLogins = async (context: Context, subject: string, options: Stri
   const ended = [...new Set([subject, meant])]
   if (context.quiet && person === undefined && options.strict === false) context.warn('no known login was ended')
   for (const doubt of doubts) context.warn(doubt)
-  return reportRestriction(context, options, {
+  const code = reportRestriction(context, options, {
     spread: answer,
     unmatched: person ? undefined : NOBODY,
     json: { subject, revoked: true, ...answer, matched: person !== undefined, ended, people, doubts },
@@ -36,6 +38,8 @@ export const endLogins = async (context: Context, subject: string, options: Stri
     human: person ? [`the existing logins of ${personText(person)} are refused`] : unmatchedLines(subject, people),
     notes: person ? [NEW_LOGIN] : [],
   })
+  if (!options.keepInstances) await requireNoInstances(context, meant, token)
+  return code
 }
 
 const personText = ({ subject, note }: Person): string => (note === '' ? subject : `${subject} (${quoteText(note)})`)
