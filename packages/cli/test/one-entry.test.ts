@@ -45,6 +45,7 @@ test('each option of run means what the field of the file means', () => {
   ]
   for (const [args, members] of [
     [at, { url }],
+    [[...at, '--set', 'entity_url=http://b.test/api'], { url: 'http://b.test/api', connect: url }],
     ...checks.map((check) => [[...at, '--check', check], { url, check }]),
     [[...at, '--no-detect'], { url, detect: false, check: 'tcp' }],
     [[...at, '--protocol', 'http'], { url, protocol: 'http' }],

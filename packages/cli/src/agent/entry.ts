@@ -63,7 +63,8 @@ const entryOf = ({ options, fields, command, localUrl }: Described, environment:
   const { stdio, callable, header } = options
   // These two are meant for callers as they are, like a `url` beside `connect`.
   const forCallers = localUrl ?? (fields.entity_url || undefined)
-  const url = forCallers ?? (options.url?.trim() || undefined)
+  const given = options.url?.trim() || undefined
+  const url = forCallers ?? given
   const check = checkOf(options)
   if (stdio && command.length === 0) throw new UsageError('--stdio needs the command of the server after --.')
   if (stdio && (url ?? check ?? header) !== undefined)
@@ -75,7 +76,7 @@ const entryOf = ({ options, fields, command, localUrl }: Described, environment:
   const members: Record<string, Json | undefined> = {
     name: fields.name ?? 'instance',
     url,
-    connect: forCallers,
+    connect: forCallers && (given ?? forCallers),
     protocol: stdio ? undefined : options.protocol,
     detect: options.detect === false ? false : undefined,
     check,
@@ -93,7 +94,7 @@ const entryOf = ({ options, fields, command, localUrl }: Described, environment:
     ...(stdio && {
       command: literal(command[0] ?? ''),
       args: command.slice(1).map(literal),
-      env: Object.fromEntries((options.env ?? []).map((text) => variableOf(text, environment))),
+      env: Object.fromEntries((options.env ?? []).map((text, at) => variableOf(text, at + 1, environment))),
       inherit_env: options.inheritEnv,
     }),
   }
@@ -110,10 +111,12 @@ const periodOf = (ms: number | undefined): string | undefined => {
 }
 
 /** Reads `NAME=VALUE`, or `NAME` for the variable of this process. The error shows no text, which may be a value. */
-const variableOf = (text: string, environment: Environment): readonly [string, string] => {
+const variableOf = (text: string, number: number, environment: Environment): readonly [string, string] => {
   const [, name, value] = /^([A-Za-z_]\w*)(?:=(.*))?$/s.exec(text) ?? []
   if (name === undefined) throw new UsageError('invalid --env: expected NAME or NAME=VALUE.')
   if (value === undefined && environment[name] === undefined)
-    throw new UsageError('--env names an environment variable that is not set; expected its name, and not its value.')
+    throw new UsageError(
+      `--env number ${number} names an environment variable that is not set; expected its name, and not its value.`,
+    )
   return [name, value ?? `\${${name}}`]
 }

@@ -21,9 +21,17 @@ export const rulesOf = async (client: RollcallClient, service: string): Promise<
   }
 }
 
-const ADDING: readonly string[] = ['disable', 'allow', 'add_watchers']
-const IN_ADVANCE =
-  'If the name is mistyped, take this rule back, and set the right one. To set a rule in advance, pass --no-strict.'
+/** How to take back each change that adds a rule. */
+const UNDOING: Readonly<Record<string, string>> = {
+  disable: '`rollcall service enable`',
+  allow: '--remove',
+  add_watchers: '--remove',
+}
+
+const remedyOf = ({ action }: RuleChange): string =>
+  action in UNDOING
+    ? `If the name is mistyped, take this rule back with ${UNDOING[action]}, and set the right one. To set a rule in advance, pass --no-strict.`
+    : ''
 
 /** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
 export const changeRules = async (
@@ -51,10 +59,7 @@ export const changeRules = async (
     quiet: [change.target],
     human,
     spread: answer.changed ? answer : {},
-    unmatched:
-      unmatched === undefined
-        ? undefined
-        : { message: unmatched, remedy: ADDING.includes(change.action) ? IN_ADVANCE : '' },
+    unmatched: unmatched === undefined ? undefined : { message: unmatched, remedy: remedyOf(change) },
   })
   if (change.action === 'allow' && !context.json) await warnOfUnoffered(context, client, answer)
   return code
