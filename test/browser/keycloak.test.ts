@@ -1,10 +1,12 @@
 /** Follows the recipe for Keycloak in docs/login.md, in a realm that is otherwise as Keycloak creates it. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { Client, StreamableHTTPClientTransport, UnauthorizedError } from '@modelcontextprotocol/client'
+import { DEFAULT_ACCESS } from '@rollcall/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { BY_HAND, plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
@@ -60,7 +62,7 @@ before(async () => {
   ])
   const environment = { ROLLCALL_CONFIG: desk.path('node.toml') }
   await writeFile(environment.ROLLCALL_CONFIG, adapted('toml'))
-  const settings = [`alerts.webhook_url=${other.url}/`]
+  const settings = [...DEFAULT_ACCESS, `alerts.webhook_url=${other.url}/`]
   node = await new NodeProcess({
     name: 'node',
     dataDir: desk.path('node'),

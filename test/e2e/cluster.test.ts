@@ -104,9 +104,8 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
   }
   await lists(port, SHOP)
   await atDesk(async (desk) => {
-    const [, file] = /^to give an agent a task: .* --token-file (\S+) /m.exec(seen.text)
     const node = { ROLLCALL_REGISTRY_URL: `http://127.0.0.1:${port + 2}` }
-    const environment = { ...node, ROLLCALL_TOKEN_FILE: file }
+    const environment = { ...node, ROLLCALL_TOKEN_FILE: join(data, 'editor.token') }
     const call = async (words, variables) => {
       const { stdout, stderr } = await desk.call(['call', ...words.split(' ')], variables)
       return stdout + stderr

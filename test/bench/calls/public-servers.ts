@@ -1,7 +1,7 @@
 /** Both official clients find and call a tool of six public servers, whose watcher has a network namespace of its own. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { repoRoot } from '../../../scripts/repo.ts'
@@ -57,9 +57,11 @@ const tasksIn = (folder, client) => [
 
 export const publicServers = () =>
   onStage(2, [], async ({ desk, urls, env, mint, watcherArgs, caller }) => {
-    writeFileSync(desk.path('note'), 'high water')
+    const notes = desk.path('notes')
+    mkdirSync(notes)
+    writeFileSync(join(notes, 'note'), 'high water')
     const watcher = watcherArgs('laptop', [
-      { name: 'filesystem', command: await fromNpm('filesystem'), args: [desk.home] },
+      { name: 'filesystem', command: await fromNpm('filesystem'), args: [notes] },
       { name: 'memory', command: await fromNpm('memory'), env: { MEMORY_FILE_PATH: desk.path('memory') } },
       { name: 'thinking', command: await fromNpm('sequential-thinking') },
       { name: 'time', command: await fromPypi('mcp-server-time') },
@@ -77,7 +79,7 @@ export const publicServers = () =>
     for (const stream of [inside.stdout, inside.stderr]) stream.on('data', (text) => (output += text))
     try {
       const model = await caller(urls[1], await mint())
-      const [tasks, sizes] = [tasksIn(desk.home, 'typescript'), []]
+      const [tasks, sizes] = [tasksIn(notes, 'typescript'), []]
       for (const [, id] of tasks)
         await until(
           90_000,
@@ -96,7 +98,7 @@ export const publicServers = () =>
         const { isError, content } = await model.call(id, values)
         assert.ok(!isError && content[0].text.includes(expected), content[0].text)
       }
-      const args = ['-c', PYTHON, `${urls[1]}/mcp`, await mint(), JSON.stringify(tasksIn(desk.home, 'python'))]
+      const args = ['-c', PYTHON, `${urls[1]}/mcp`, await mint(), JSON.stringify(tasksIn(notes, 'python'))]
       const { stdout } = await promisify(execFile)(await fromPypi('mcp-1', 'python'), args)
       return [
         { what: 'found and called by the client for TypeScript', value: sizes.length, unit: 'servers' },
