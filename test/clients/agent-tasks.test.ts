@@ -109,10 +109,10 @@ test("R14: an agent on Zynd's SDK for Python finishes a task, and only its key m
   const rival = run('borrowed', url, ['--agent-key', desk.path('other')], { ROLLCALL_TOKEN: support })
   await rival.printed(/also registers itself, so models find it twice/)
   await listed('borrowed')
-  assert.deepEqual((await search()).agents.map(({ service }) => service).sort(), [
-    'payments/interpreter',
-    'support/borrowed',
-  ])
+  await eventually('both in a search', async () => {
+    const found = (await search()).agents.map(({ service }) => service)
+    return found.sort().join() === 'payments/interpreter,support/borrowed'
+  })
   agent.kill('SIGKILL')
   assert.equal((await agent.ended).stdout.match(/^started$/gm).length, 3, 'an answer starts nothing')
 })

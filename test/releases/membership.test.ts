@@ -68,9 +68,17 @@ test('the volumes of its compose file come up as one cluster with the configurat
   const ports = new Map<string, number>()
   for (const host of hosts) ports.set(host, await freePort())
   const local = (address: string): string => `/ip4/127.0.0.1/tcp/${ports.get(address.split('/')[2] ?? '')}/ws`
+  assert.match(compose, /command: \[cluster, init, \/nodes\/a, \/nodes\/b, \/nodes\/c\]/)
+  await rollcall([
+    'cluster',
+    'init',
+    ...['n1', 'n2', 'n3'].map((name) => join(folder, name)),
+    '--data',
+    join(folder, 'setup'),
+  ])
   const nodes = await Promise.all(
     hosts.map((host, index) => {
-      assert.match(compose, new RegExp(`- ${host}:/data\\s+- cluster:/cluster\\s+- ./deploy/config/${host}.toml:`))
+      assert.match(compose, new RegExp(`- ${host}:/data\\s+- ./deploy/config/${host}.toml:`))
       const file = join(repoRoot, `deploy/config/${host}.toml`)
       const loaded = loadConfig({ config: file }, {})
       const { mesh } = loaded.ok ? loaded.config : assert.fail(file)
