@@ -101,3 +101,24 @@ test('P4d: outside a team an update needs no token, so only a new registration b
   })
   await listed('payroll')
 })
+
+test("the revocation of a node's own token fails while an instance that it registered gets requests", async () => {
+  const file = `--data ${join(cluster.folder, 'a')}`
+  const mintOwn = async () => JSON.parse(await done(`token mint ${file} --json`))
+  const [used, unused, agent] = [await mintOwn(), await mintOwn(), new ZyndAgent('pager')]
+  const client = new RollcallClient({ registries: [a.url], signer: agent.signer, token: used.token })
+  await client.register({ name: 'pager', entity_url: 'http://127.0.0.9' })
+  await done(`token revoke ${unused.id} ${file}`)
+  const { code, stderr } = await run(`token revoke ${used.id} ${file}`)
+  assert.match(stderr, /instances_left: revoked the token \w+, but .* can still get requests \(pager\)/)
+  assert.equal(code, 1)
+  assert.equal(await done(`token list ${file} -q`), '')
+})
+
+test('a disable fails for a service whose callers do not come through a node', async () => {
+  await watch([{ name: 'direct', url: (await server()).url, callable: false }])
+  await eventually('the service', async () => (await fetch(`${a.url}/v1/services/payments/direct`)).ok)
+  const { code, stdout } = await run('service disable payments/direct', asAdmin)
+  assert.match(stdout, /^nothing is disabled yet: callers reach payments\/direct at its own address/)
+  assert.equal(code, 3)
+})

@@ -45,7 +45,7 @@ test('a token can drain the node and revert it, is not shown in the list, and is
       assert.match(listed.stdout, /^[0-9a-f]{8} +admin +\S+Z +for the pager$/m)
       assert.equal(listed.stdout.includes(token), false)
 
-      assert.equal((await desk.call(['token', 'revoke', spare.id, ...config])).code, 0)
+      assert.equal((await desk.call(['token', 'revoke', spare.id, ...config])).code, 5)
       assert.equal((await desk.call(['token', 'revoke', spare.id, ...config])).code, 3)
       assert.equal((await drain(spare.token)).code, 4)
       const drained = await drain(token)

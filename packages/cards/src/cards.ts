@@ -11,7 +11,7 @@
 
 import type { EntityView } from '@rollcall/core'
 import { isRouted } from '@rollcall/core'
-import { limitKeyOf } from '@rollcall/http'
+import { limitKeyOf, partOfHeap } from '@rollcall/http'
 import type { CardResult, Cards } from '@rollcall/module'
 import { isPublicAddress, type Resolve } from '@rollcall/outbound'
 import {
@@ -69,7 +69,7 @@ export class CardFetcher implements Cards {
 
   constructor(init: CardsInit) {
     this.#init = init
-    this.#cache = createCardCache(init.config.cards.cacheBytes)
+    this.#cache = createCardCache(partOfHeap(1 / 16, init.config.cards.cacheBytes))
     this.#limiter = new ConcurrencyLimiter(init.config.cards.fetchesMax, WAITING_MAX)
   }
 

@@ -47,7 +47,7 @@ export const CARD_SETTINGS = [
     max: 4 * 1024 * 1024 * 1024,
     default: 32 * 1024 * 1024,
     reason:
-      'Maximum memory for cached cards. The least recently used card is evicted first. A card needs up to about twice its size.',
+      'Maximum memory for cached cards, up to a sixteenth of the heap. The least recently used card is evicted first. A card needs up to about twice its size.',
   },
   {
     key: 'cards.fetches_max',

@@ -6,7 +6,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { parseJsonObject, textsIn } from '@rollcall/protocol'
+import { type JsonObject, parseJsonObject, textsIn } from '@rollcall/protocol'
 import { replaceFileSync } from './whole-file.ts'
 
 export const NODE_TOKEN_FILE = 'node-token.json'
@@ -43,11 +43,17 @@ export const pointToNodeToken = (home: string, dataDir: string, origins: readonl
   }
 }
 
+/** Returns the addresses of the node that runs in a data directory. */
+export const originsOfNode = (dataDir: string): readonly string[] => textsIn(savedIn(dataDir)?.origins)
+
+const savedIn = (dataDir: string): JsonObject | undefined =>
+  parseJsonObject(textIfReadable(join(dataDir, NODE_TOKEN_FILE)) ?? '')
+
 /** Returns the token that a node of this machine has saved for a URL. `dataDir` is for a node that has another home, or none. */
 export const findNodeToken = (url: string, home: string, dataDir: string): string | undefined => {
   const { origin } = new URL(url)
   for (const folder of [textIfReadable(pointerOf(home, origin)), dataDir]) {
-    const saved = folder && parseJsonObject(textIfReadable(join(folder, NODE_TOKEN_FILE)) ?? '')
+    const saved = folder && savedIn(folder)
     if (saved && textsIn(saved.origins).includes(origin) && typeof saved.token === 'string') return saved.token
   }
   return undefined

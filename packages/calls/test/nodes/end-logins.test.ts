@@ -116,7 +116,7 @@ test('ending the logins of a person fails while an instance that they registered
   assert.equal(code, 1)
   assert.match(
     stderr,
-    /^rollcall: instances_left: ended .* 1 instance that the person registered can still get requests \(own\)/m,
+    /^rollcall: instances_left: ended .* 1 instance registered with it can still get requests \(own\)/m,
   )
   assert.equal((await revoke('leaver --keep-instances')).code, 0)
   await done(/`rollcall (remove .*?)`/.exec(stderr)[1])

@@ -21,11 +21,14 @@ export const register = (command: Command) => {
     const { pair, developerProof } = await entityKey(context, options)
     const entity = await context.progress(
       'registering',
-      context.clientOf(urls, nativeSigner(pair.seed)).register(fields, {
-        ...(options.type === undefined ? {} : { type: options.type }),
-        ...(developerProof === undefined ? {} : { developerProof }),
-        ...token,
-      }),
+      context.change(
+        `registered ${fields.name}`,
+        context.clientOf(urls, nativeSigner(pair.seed)).register(fields, {
+          ...(options.type === undefined ? {} : { type: options.type }),
+          ...(developerProof === undefined ? {} : { developerProof }),
+          ...token,
+        }),
+      ),
     )
     context.result({
       json: entity,

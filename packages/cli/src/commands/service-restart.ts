@@ -4,7 +4,7 @@ import { adminClient, adminToken, withTokenOption } from '../credentials/admin-t
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 
-/** `rollcall service restart`: ends the sessions and processes of one service. Fails if an instance does not restart. */
+/** `rollcall service restart`: ends the sessions and processes of one service. Succeeds once every instance has restarted. */
 export const serviceRestart = (command: Command) => {
   withTokenOption(
     command.description('end the sessions and processes of a callable service, after their running calls'),
@@ -20,7 +20,9 @@ export const serviceRestart = (command: Command) => {
       quiet: answer.instances.map(({ state }) => state),
       human: answer.instances.map((one) => `${answer.service} at ${one.watcher} ${inWords(one)}`),
     })
-    return answer.instances.some(({ state }) => state === 'failed') ? EXIT.failed : EXIT.ok
+    const states = new Set(answer.instances.map(({ state }) => state))
+    if (states.has('failed')) return EXIT.failed
+    return states.has('restarting') ? EXIT.unreachable : EXIT.ok
   }
 }
 

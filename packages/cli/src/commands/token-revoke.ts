@@ -1,12 +1,12 @@
 import { CLUSTER_TOKEN_PREFIX } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
-import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
+import { type TokenFileOptions, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { isClusterTokenId } from '../credentials/cluster-tokens.ts'
 import { type RevokeOptions, revokeWithInstances } from '../credentials/token-instances.ts'
 import { endLogins } from '../login/end-logins.ts'
 import { withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
-import { LocalError, UsageError } from '../program/failure.ts'
+import { UsageError } from '../program/failure.ts'
 
 /** `rollcall token revoke`: revokes a token. Nodes reject it from the next request on, and close its streams. */
 export const tokenRevoke = (command: Command) => {
@@ -42,17 +42,7 @@ export const tokenRevoke = (command: Command) => {
         '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list --cluster` shows the ids.',
       )
     if (id.includes('#')) return endLogins(context, id, options)
-    const file = await tokenFile(context, options)
-    const { revokeToken } = await import('@rollcall/node/admin-tokens')
-    if (!revokeToken(file, id)) {
-      throw new LocalError({
-        ok: false,
-        code: 'not_found',
-        message: `no token ${id} in ${file}; \`rollcall token list --cluster\` shows the ids of the tokens of teams. To end a person's logins, pass ISSUER#SUB`,
-      })
-    }
-    context.changed(`revoked the token ${id}`)
-    context.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })
-    return undefined
+    const { revokeNodeToken } = await import('../credentials/revoke-node-token.ts')
+    return revokeNodeToken(context, id, options)
   }
 }

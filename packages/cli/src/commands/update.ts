@@ -24,7 +24,10 @@ export const update = (command: Command) => {
     const client = context.client(signer)
     const changed =
       (options.protocol ?? options.label) === undefined ? fields : withOthers(await client.get(id), fields, options)
-    const entity = await context.progress('updating', client.update(id, changed, { by: signsFor(signer, id) }))
+    const entity = await context.progress(
+      'updating',
+      context.change(`updated ${id}`, client.update(id, changed, { by: signsFor(signer, id) })),
+    )
     context.result({ json: entity, quiet: [id], human: [`updated ${names.join(', ')} of ${entity.name ?? id}`] })
   }
 }

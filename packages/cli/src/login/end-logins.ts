@@ -2,11 +2,11 @@
 import type { RuleOutcomeJson } from '@rollcall/answers'
 import { quoteText } from '@rollcall/protocol'
 import { adminClient, adminToken } from '../credentials/admin-token.ts'
+import { requireNoInstances } from '../credentials/instances-left.ts'
 import type { RevokeOptions } from '../credentials/token-instances.ts'
 import { reportRestriction } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { findPeople, type Person } from './find-people.ts'
-import { requireNoInstances } from './login-instances.ts'
 
 const NEW_LOGIN = 'the person can still start a new login; to prevent that, disable their account at the issuer'
 

@@ -49,8 +49,13 @@ const TIMEOUT_MS = 20_000
 
 type Query = Readonly<Record<string, string>>
 
-export const readChanges = async (context: Context, query: Query, token?: string): Promise<ChangePage> => {
-  const answer = await ask(context, 'log', query, token)
+export const readChanges = async (
+  context: Context,
+  query: Query,
+  token?: string,
+  urls?: readonly string[],
+): Promise<ChangePage> => {
+  const answer = await ask(context, 'log', query, token, urls)
   return { changes: objectsIn<LoggedChange>(answer.changes), ...gapsIn(answer) }
 }
 
@@ -66,9 +71,15 @@ export const readCalls = async (context: Context, query: Query, token?: string):
 export const readCallSummary = async (context: Context, query: Query, token?: string): Promise<CallSummaryJson> =>
   (await ask(context, 'calls/summary', query, token)) as unknown as CallSummaryJson
 
-const ask = (context: Context, log: string, query: Query, token?: string): Promise<JsonObject> =>
+const ask = (
+  context: Context,
+  log: string,
+  query: Query,
+  token?: string,
+  urls: readonly string[] = context.registries.urls,
+): Promise<JsonObject> =>
   context
-    .clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS, token })
+    .clientOf(urls, undefined, { timeoutMs: TIMEOUT_MS, token })
     .read(`/v1/audit/${log}?${new URLSearchParams(query)}`)
 
 const gapsIn = (answer: JsonObject): Omit<ChangePage, 'changes'> => ({

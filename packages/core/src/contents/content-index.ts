@@ -10,7 +10,7 @@ import {
 } from '@rollcall/protocol'
 import type { StoreOp } from '../ports/store.ts'
 
-const UNIT_BYTES = 4 * 1024
+export const UNIT_BYTES = 4 * 1024
 
 /** Returns the capacity units of a content: one for each 4 KiB that it has begun (B3). */
 export const contentUnits = ({ size }: ContentRef): number => Math.ceil(size / UNIT_BYTES)

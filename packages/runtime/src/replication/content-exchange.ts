@@ -9,6 +9,7 @@ import {
   type Mesh,
   type Metrics,
   type RegistryState,
+  UNIT_BYTES,
 } from '@rollcall/core'
 import {
   base16,
@@ -88,9 +89,11 @@ export class ContentExchange {
   #start(wanted: readonly ContentRef[], from: NodeId): void {
     const lane = this.#lanes.get(from) ?? { last: Promise.resolve(), bytes: 0 }
     const refs: ContentRef[] = []
+    // The capacity of a node follows its heap, so a small node waits for less.
+    const bytesMax = Math.min(PENDING_BYTES_MAX, (this.#init.state.settings.entitiesMax * UNIT_BYTES) / 4)
     let bytes = 0
     for (const ref of wanted) {
-      if (lane.bytes + bytes + ref.size > PENDING_BYTES_MAX) break
+      if (lane.bytes + bytes > bytesMax) break
       refs.push(ref)
       bytes += ref.size
     }
