@@ -3,7 +3,7 @@
 /** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
 const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
-const PURE_TESTS = /^packages\/((core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
+const PURE_TESTS = /^packages\/((access|core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
 
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/

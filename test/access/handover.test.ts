@@ -133,7 +133,7 @@ test('a node that has missed a handover takes the next one, and an older file be
   writeFileSync(join(a.data, 'handover'), handoverIn(first))
   await (await a.start()).ready()
   assert.deepEqual(
-    [...a.node.registry.rules.all()].filter(({ kind, isOn }) => kind === 'disable' && isOn),
+    [...a.node.registry.rules.all()].filter(({ kind }) => kind === 'disable'),
     [],
   )
   await machines.refused('team list', { key: first }, /another cluster/)
@@ -184,7 +184,7 @@ test('a thief who has removed the node cannot prevent its review, which may take
   assert.ok(removals.length > 0)
   await (await a.handOver(await machines.rekey(`--stolen --without ${removals}`, { key: before }))).ready()
   assert.deepEqual(
-    drafts.map((draft) => a.node.registry.rules.get(draft)?.values),
+    drafts.map((draft) => a.node.registry.rules.get(draft)?.fingerprints),
     drafts.map(() => values),
   )
 })

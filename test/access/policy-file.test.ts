@@ -255,9 +255,7 @@ test('an apply of 200 teams and 10,000 rules is completed after an interruption,
   assert.deepEqual([exported.match(/^\[teams/gm).length, exported.match(/"get_\*"|"list"/g).length], [202, 10_000])
   assert.match(exported, /\\U000e0041ü/)
   assert.match(await done('audit log --service team-7/s1', asAdmin), /applied rules to team-7\/s1 /)
-  assert.deepEqual(await apply(exported, '--check --prune'), {
-    code: 0,
-    stdout: 'the cluster matches the file\n',
-    stderr: '',
-  })
+  const { code, stdout, stderr } = await apply(exported, '--check --prune')
+  assert.deepEqual([code, stdout], [0, 'the cluster matches the file\n'])
+  assert.match(stderr, /no service has the name team-0\/s0 now/)
 })

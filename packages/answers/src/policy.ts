@@ -25,9 +25,12 @@ export type ClusterPolicyJson = Static<typeof ClusterPolicySchema>
 
 /** The rules that admins have set, or want, for one service. A list that is absent limits nothing, and an empty one admits nobody. */
 export const AdminRulesSchema = Type.Object({
-  service: Type.String({ description: 'TEAM/NAME, or TEAM/* for disables.' }),
+  service: Type.String({ description: 'TEAM/NAME, or TEAM/* for disables and guards.' }),
   allow: Type.Optional(Type.Array(Type.Object({ team: Type.String(), tools: Type.String() }))),
   watchers: Type.Optional(Type.Array(Type.Object({ id: Type.String(), name: Type.String() }))),
+  guards: Type.Optional(
+    Type.Array(Type.String(), { description: 'Ids of the tools that are asked before each call.' }),
+  ),
   disable: Type.Array(
     Type.Object({
       tools: Type.String({ description: '* for the whole service.' }),
@@ -44,11 +47,20 @@ export const AdminRuleListSchema = Type.Object({
 })
 export type AdminRuleListJson = Static<typeof AdminRuleListSchema>
 
+/** What `rollcall can` must answer once the rules are applied. */
+export const AssertedSchema = Type.Object({
+  team: Type.String(),
+  target: Type.String({ description: 'TEAM/NAME or TEAM/NAME:TOOL.' }),
+  can: Type.Boolean(),
+})
+export type AssertedJson = Static<typeof AssertedSchema>
+
 /** The body of `PUT /v1/rules/admins`. */
 export interface WantedRulesJson {
   /** They need not exist yet. The rules of other teams are left alone, so that removing a team opens nothing. */
   readonly teams: readonly string[]
   readonly services: readonly AdminRulesJson[]
+  readonly asserted?: readonly AssertedJson[]
   readonly check?: boolean
   readonly prune?: boolean
   readonly may_widen?: boolean
@@ -68,7 +80,13 @@ export const RulesAppliedSchema = Type.Object({
   differences: Type.Array(PolicyDifferenceSchema, {
     description: 'With check, all. Otherwise those that this request has ended.',
   }),
-  unmatched: Type.Array(Type.String(), { description: 'Says which of the new rules match nothing yet.' }),
+  unmatched: Type.Array(Type.String(), { description: 'With check: the listed rules that match nothing.' }),
+  asserted: Type.Optional(
+    Type.Integer({
+      description:
+        'With check: the number of asserted answers that hold. Absent at a node that knows neither those nor guards.',
+    }),
+  ),
   has_more: Type.Boolean({ description: 'Further services need a change, which another request makes.' }),
   held_back: Type.Optional(Type.Boolean({ description: 'Some services change only with may_widen.' })),
   ...ConfirmationSchema.properties,

@@ -5,11 +5,12 @@ import { ToolChangeSchema } from './tools.ts'
 const kinds = <Kind extends string>(all: readonly Kind[]) => Type.Unsafe<Kind>({ type: 'string', enum: all })
 
 export const RuleSchema = Type.Object({
-  kind: kinds(['allow', 'disable', 'watcher']),
+  kind: kinds(['allow', 'disable', 'watcher', 'guard']),
   service: Type.String({ description: 'TEAM/NAME, or TEAM/* for all services of a team.' }),
   tools: Type.Optional(Type.String({ description: 'A name, or a pattern with *. Absent for the whole service.' })),
   team: Type.Optional(Type.String({ description: 'Who is allowed: the name of a team, or callers.' })),
   watcher: Type.Optional(Type.Object({ id: Type.String(), name: Type.String() })),
+  guard: Type.Optional(Type.String({ description: 'Id of the tool that is asked before each call.' })),
   reason: Type.Optional(Type.String()),
   unmatched: Type.Optional(Type.Boolean({ description: 'No such service or tool is registered now.' })),
   by: kinds(['admin', 'team']),

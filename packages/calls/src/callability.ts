@@ -3,6 +3,19 @@
  * knows, because a watcher whose token has ended can write nothing.
  */
 import {
+  currentAmong,
+  decide,
+  decideByRules,
+  fingerprintsOf,
+  isOffered,
+  policyAt,
+  refusalOfAll,
+  rightsOf,
+  toolOrUse,
+  UNLIMITED,
+  USE,
+} from '@rollcall/access'
+import {
   type CatalogService,
   type EntityView,
   isFallback,
@@ -15,12 +28,9 @@ import type { BlockedService, CallState, Obstacle } from '@rollcall/module'
 import type { EntityId } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
-import { currentAmong, offerOf, tunnelOf } from './offer.ts'
+import { offerOf, tunnelOf } from './offer.ts'
 import type { OfferedService, OfferedServices } from './offered-services.ts'
-import { callDenial, isOffered, rightsOf } from './refusals.ts'
 import type { Relay } from './relay/relay.ts'
-import { fingerprintsOf } from './rules/definitions.ts'
-import { isFree, permitAt, policyAt, ruleObstacle, unapproved } from './rules/verdict.ts'
 
 const CALLABLE: CallState = { callable: true }
 
@@ -59,7 +69,8 @@ export class Callability {
 
   /** Takes an instance that is offered. */
   obstacleOf(entity: EntityView): Obstacle | undefined {
-    const ruled = ruleObstacle(this.registry, entity) ?? unapproved(this.registry, entity)
+    const refusal = refusalOfAll(this.registry, entity)
+    const ruled = refusal && { reason: refusal.reason, cause: refusal.message, remedy: refusal.remedy }
     if (ruled?.reason === 'disabled') return ruled
     if (!isRouted(entity)) return notRunning(entity)
     if (ruled !== undefined) return ruled
@@ -82,9 +93,7 @@ export class Callability {
     const login = offered.map((entity) => offerOf(entity)?.callable.login).find(Boolean)
     // Together with `callable`, this promises a call, so both must hold at the same instance.
     const isAllowed = (who: Principal, entity: EntityView): boolean =>
-      fault === undefined
-        ? this.passes(who, entity, undefined)
-        : callDenial(this.registry, who, entity, undefined) === undefined
+      fault === undefined ? this.passes(who, entity, undefined) : decide(this.registry, who, entity, USE).ok
     return {
       ...(fault === undefined ? CALLABLE : { callable: false, ...fault.obstacle }),
       ...(offersDiffer(this.registry, current) && { warning: OFFERS_DIFFER }),
@@ -130,7 +139,7 @@ export class Callability {
 
   /** @param tool undefined asks for the use of the service at all. */
   passes(caller: Principal, entity: EntityView, tool: string | undefined): boolean {
-    return callDenial(this.registry, caller, entity, tool) === undefined && this.obstacleOf(entity) === undefined
+    return decide(this.registry, caller, entity, toolOrUse(tool)).ok && this.obstacleOf(entity) === undefined
   }
 
   /** Returns true if some offered service has no instance that runs. */
@@ -142,9 +151,10 @@ export class Callability {
 
   #withPermitted(caller: Principal, usable: OfferedService): OfferedService {
     const { registry } = this
-    if (usable.entities.every((entity) => isFree(permitAt(registry, caller, entity)))) return usable
+    if (usable.entities.every((entity) => decideByRules(registry, caller, entity, undefined) === UNLIMITED))
+      return usable
     const namesAt = (entity: EntityView): readonly string[] =>
-      [...fingerprintsOf(entity).keys()].filter((name) => callDenial(registry, caller, entity, name) === undefined)
+      [...fingerprintsOf(entity).keys()].filter((name) => decide(registry, caller, entity, toolOrUse(name)).ok)
     return { ...usable, permitted: new Set(usable.entities.flatMap(namesAt)) }
   }
 
@@ -168,5 +178,5 @@ const offersDiffer = (registry: Registry, entities: readonly EntityView[]): bool
     const { allow = [], tools } = offerOf(entity)?.callable ?? {}
     return JSON.stringify([allow.toSorted(), tools?.toSorted()])
   })
-  return new Set(terms).size > 1 && offered.some((entity) => policyAt(registry, entity)?.allows === undefined)
+  return new Set(terms).size > 1 && offered.some((entity) => policyAt(registry, entity).allows === undefined)
 }

@@ -1,6 +1,7 @@
 /** The calls that entered at this node, by whichever way: their limits, their early end, and their lines in the log. */
 
 import { once } from 'node:events'
+import { type NamedTool, scopeOf, scopeRefusal, toolOrUse } from '@rollcall/access'
 import type { CatalogService, EntityView } from '@rollcall/core'
 import { partOfHeap } from '@rollcall/http'
 import {
@@ -16,13 +17,11 @@ import { LruMap, ShortLivedMap } from '@rollcall/utils'
 import type { CallsHost } from './host.ts'
 import type { CallRecorder, Recording } from './log/recorder.ts'
 import { onToolsOf } from './logins/stand-in.ts'
-import { callerDenial } from './refusals.ts'
 import { ResourceLinks } from './resource-links.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
-import { onRulesOf } from './rules/policy.ts'
+import { onRulesOf } from './rule-changes.ts'
 import type { Dispatcher } from './sending/dispatch.ts'
 import { CallSender } from './sending/sender.ts'
-import type { NamedTool } from './tool-id.ts'
 import type { Caller, McpCall } from './tools.ts'
 
 const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
@@ -76,7 +75,7 @@ export class Calls {
     const { id, end } = this.#recorder.begin(call, { service, name })
     const served: EntityView[] = []
     const logged: McpCall = { ...call, callId: id, onServed: (entity) => served.push(entity) }
-    const result = callerDenial(call.caller) ?? (await this.#limited(logged, service).catch(endWith(end)))
+    const result = scopeRefusal(call.caller) ?? (await this.#limited(logged, service).catch(endWith(end)))
     if (result.ok) end(result.value, undefined, served[0])
     else end(result === CANCELED ? 'canceled' : result.code, result, served[0])
     return result
@@ -91,7 +90,7 @@ export class Calls {
   logConcealed(call: Caller, named: NamedTool): void {
     const { registry } = this.#host
     const choices = instancesOf(registry, named.service).map((entity) => ({ entity }))
-    const allowed = inOrderFor(registry, call.caller, named, choices)
+    const allowed = inOrderFor(registry, call.caller, named.service, toolOrUse(named.name), choices)
     this.#recorder.begin(call, named).end('forbidden', allowed.ok ? undefined : allowed)
   }
 
@@ -140,7 +139,7 @@ export class Calls {
       if (call.verb === 'GET') void call.onFrame({ head: STREAM_HEAD, body: Buffer.from(LIST_CHANGED) })
       ending.abort(RULES_CHANGED)
     }
-    const stopFollowing = [onRulesOf(this.#host.registry, service, onChange)]
+    const stopFollowing = [onRulesOf(this.#host.registry, scopeOf(this.#host.registry, service), onChange)]
     this.#streams.add(ending)
     try {
       const result = await this.#sender.send({ ...call, signal: ending.signal }, service)

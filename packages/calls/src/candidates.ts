@@ -1,8 +1,8 @@
 /** Turns the matches of the search for tools into tools of services that run. */
+import { isShown, type NamedTool, seesEverything, type Viewer } from '@rollcall/access'
 import { type CatalogService, type EntityView, isRouted, type Registry, type ToolMatch } from '@rollcall/core'
 import { compareText, type EntityId, isForModels } from '@rollcall/protocol'
-import { isShown, type Viewer } from './refusals.ts'
-import { type NamedTool, toolsOf } from './tool-id.ts'
+import { toolsOf } from './tool-id.ts'
 
 /** Tools of equal score among which the callable ones are preferred. */
 export const CANDIDATES_MAX = 2_000
@@ -20,7 +20,7 @@ export interface Candidate extends NamedTool, Running {
 export function* candidatesOf(registry: Registry, viewer: Viewer, matches: Iterable<ToolMatch>): Generator<Candidate> {
   const servicesOf = serviceReader(registry)
   const seen = new Set<string>()
-  const showsAll = viewer.sees === 'all' || (viewer.sees === 'unrefused' && registry.rules.size === 0)
+  const showsAll = seesEverything(registry, viewer)
   for (const { name, score, entityIds } of matches) {
     for (const { service, routed: all } of servicesOf(entityIds)) {
       const key = `${service.id} ${name}`

@@ -1,8 +1,8 @@
+import { concealed, isShown, isTextShown, toolOrUse, type Viewer } from '@rollcall/access'
 import { routable, titleOf } from '@rollcall/core'
 import { safeUrl } from '@rollcall/http'
 import { isReadOnly, type JsonObject, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
-import { concealed, isShown, isTextShown, type Viewer } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { idOfTool, parseToolId, providersOf } from './tool-id.ts'
 
@@ -14,7 +14,7 @@ export const describeTool = (callability: Callability, id: string, viewer: Viewe
   if (!named.ok || !providers.ok) return concealed(registry, viewer, named, providers)
   const { service, name } = named.value
   const shown = providers.value.filter(({ entity }) => isShown(registry, viewer, entity, name))
-  const allowed = inOrderFor(registry, caller, named.value, providers.value)
+  const allowed = inOrderFor(registry, caller, service, toolOrUse(name), providers.value)
   const [routed] = routable(shown.map(({ entity }) => entity))
   const chosen = (allowed.ok ? allowed.value[0] : shown.find(({ entity }) => entity.id === routed?.id)) ?? shown[0]
   if (chosen === undefined) return concealed(registry, viewer, named, allowed)

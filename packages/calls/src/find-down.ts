@@ -1,10 +1,10 @@
 /** Finds services that would fit a query if they ran. A model that is not told of them uses a tool that does not fit. */
+import { isShown, type Viewer } from '@rollcall/access'
 import { isRouted, type Registry, titleOf } from '@rollcall/core'
 import type { BlockedService } from '@rollcall/module'
 import { cutText, foldText } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { offerOf } from './offer.ts'
-import { isShown, type Viewer } from './refusals.ts'
 import type { DownService } from './tools.ts'
 
 /** A service that has been replaced leaves many inactive entities, which come first if they fit. */

@@ -1,11 +1,11 @@
 /** Finds single tools of the services that run now. */
+import { isTextShown, mayKnow, toolOrUse, type Viewer } from '@rollcall/access'
 import { isRouted, type Principal, titleOf } from '@rollcall/core'
 import type { EncoderAbsence, EncoderPort } from '@rollcall/module'
 import { fail, firstSentence, isReadOnly, ok, type Result, signatureOf } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
 import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
 import { findDown, findToolless } from './find-down.ts'
-import { isTextShown, mayKnow, type Viewer } from './refusals.ts'
 import { inOrderFor } from './route-call.ts'
 import { idOfTool, prefixOf, toolsOf } from './tool-id.ts'
 import type { FoundTool, FoundTools, ToolQuery } from './tools.ts'
@@ -139,7 +139,7 @@ const shownTool = (callability: Callability, viewer: Viewer, candidate: Candidat
     const tool = toolsOf(entity).get(candidate.name)
     return tool === undefined ? [] : [{ entity, tool }]
   })
-  const allowed = inOrderFor(registry, caller, candidate, providers)
+  const allowed = inOrderFor(registry, caller, candidate.service, toolOrUse(candidate.name), providers)
   const [chosen] = allowed.ok ? allowed.value : providers
   if (chosen === undefined) return undefined
   const { tool, entity } = chosen

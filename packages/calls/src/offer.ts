@@ -1,5 +1,5 @@
 /** What the record of one instance offers. Lists ask for thousands, and the id of a tunnel is a hash, so it is kept by record. */
-import { type EntityView, isRouted } from '@rollcall/core'
+import type { EntityView } from '@rollcall/core'
 import { type Callable, callTunnelId, type EntityId, type EntityRecord } from '@rollcall/protocol'
 
 export interface Offer {
@@ -30,7 +30,3 @@ export const offerOf = ({ id, record }: EntityView): Offer | undefined => {
 
 /** Without an offer, it returns an id that no tunnel has. */
 export const tunnelOf = (entity: EntityView): EntityId => offerOf(entity)?.tunnel ?? ('' as EntityId)
-
-/** Takes the entities of one service. One that has stopped says nothing about the offer of those that have replaced it. */
-export const currentAmong = (entities: readonly EntityView[]): readonly EntityView[] =>
-  entities.some(isRouted) ? entities.filter(isRouted) : entities

@@ -1,4 +1,5 @@
 /** Names all services and their tools, so that a model need not guess words until one fits. */
+import type { Viewer } from '@rollcall/access'
 import type { Registry } from '@rollcall/core'
 import { compareText, isForModels, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
@@ -6,7 +7,6 @@ import { candidatesOf } from './candidates.ts'
 import { toolless } from './find-down.ts'
 import { offerOf } from './offer.ts'
 import type { OfferedService } from './offered-services.ts'
-import type { Viewer } from './refusals.ts'
 import { prefixOf, toolsOf } from './tool-id.ts'
 import type { Overview } from './tools.ts'
 

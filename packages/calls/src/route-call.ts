@@ -1,6 +1,7 @@
 /** Chooses the instances to which a call may go, and their order (R10). */
 
 import { createHash } from 'node:crypto'
+import { decide, decisionAmong, type Request } from '@rollcall/access'
 import {
   type CatalogService,
   type EntityView,
@@ -10,30 +11,30 @@ import {
   routeRankOf,
   titleOf,
 } from '@rollcall/core'
+import { isoTime } from '@rollcall/http'
+import type { Failure } from '@rollcall/protocol'
 import { compareText, fail, ok, type Result } from '@rollcall/protocol'
-import { callDenial, isOfBystander } from './refusals.ts'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
 const rankOf = ({ subject }: Principal, entity: EntityView): string =>
   `${Number(!isRouted(entity) || entity.record.profile.callable?.obstacle !== undefined)}${routeRankOf(entity)}` +
   (isRouted(entity) ? createHash('sha256').update(`${entity.id} ${subject}`).digest('hex') : '')
 
-/**
- * Returns the instances that allow the caller: healthy ones, then suspects, then those to which no call passes.
- * @param name of the tool. Undefined asks for the use of the service at all.
- */
+/** Returns the instances that permit the request: healthy ones, then suspects, then those to which no call passes. */
 export const inOrderFor = <Choice extends { readonly entity: EntityView }>(
   registry: Registry,
   caller: Principal,
-  { service, name }: { readonly service: CatalogService; readonly name: string | undefined },
+  service: CatalogService,
+  request: Request,
   choices: readonly Choice[],
 ): Result<readonly Choice[]> => {
-  const denials = choices.map(({ entity }) => callDenial(registry, caller, entity, name))
-  const denial = denials.find((one) => !isOfBystander(one)) ?? denials[0]
-  const what = name === undefined ? titleOf(service) : `${titleOf(service)}:${name}`
-  if (denial !== undefined && !denials.includes(undefined))
-    return fail(denial.code, `${what} cannot be called through a node: ${denial.message}`, denial.details)
-  const allowed = choices.filter((_, at) => denials[at] === undefined)
+  const decisions = choices.map(({ entity }) => decide(registry, caller, entity, request))
+  const decision = decisionAmong(decisions)
+  if (decision?.ok === false) {
+    const what = request.kind === 'tool' ? `${titleOf(service)}:${request.name}` : titleOf(service)
+    return fail(decision.code, `${what} cannot be called through a node: ${decision.message}`, decision.details)
+  }
+  const allowed = choices.filter((_, at) => decisions[at]?.ok)
   return ok(byRankFor(caller, allowed))
 }
 
@@ -50,4 +51,12 @@ export const byRankFor = <Choice extends { readonly entity: EntityView }>(
 export const instancesOf = ({ catalog }: Registry, service: CatalogService): readonly EntityView[] => {
   const all = catalog.entities(service.id).toSorted((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
   return all.some(isRouted) ? all.filter(isRouted) : all
+}
+
+export const offline = (service: CatalogService, last: EntityView | undefined, why: string): Failure => {
+  const at = last?.lastBeatMs === undefined ? null : isoTime(last.lastBeatMs)
+  const beat = at === null ? '' : `; its last heartbeat was at ${at}`
+  return fail('agent_offline', `${titleOf(service)} is offline: ${why}${beat}. The call was not sent`, {
+    last_heartbeat: at,
+  })
 }

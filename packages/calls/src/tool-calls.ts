@@ -1,4 +1,5 @@
 /** The entrance for `call_tool` and the API: makes an MCP request of the id of a tool, and adds advice to its answer. */
+import { concealed, type NamedTool, scopeRefusal, toolOrUse, type Viewer } from '@rollcall/access'
 import { type CatalogService, titleOf } from '@rollcall/core'
 import { namesakeWarning } from '@rollcall/module'
 import {
@@ -15,11 +16,10 @@ import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
 import { asksForLogin } from './logins/links.ts'
 import { linkAtPeers, tellHolder } from './peers.ts'
-import { callerDenial, concealed, type Viewer } from './refusals.ts'
 import { linkKey } from './resource-links.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
 import type { OnFrame } from './sending/frames.ts'
-import { type NamedTool, parseToolId, providersOf, toolsOf } from './tool-id.ts'
+import { parseToolId, providersOf, toolsOf } from './tool-id.ts'
 import type { Caller, ToolCall, ToolResult } from './tools.ts'
 
 const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
@@ -56,7 +56,7 @@ export class ToolCalls {
   }
 
   async read(uri: string, call: Caller): Promise<Result<ToolResult>> {
-    const [key, denial] = [linkKey(call.caller, uri), callerDenial(call.caller)]
+    const [key, denial] = [linkKey(call.caller, uri), scopeRefusal(call.caller)]
     if (denial !== undefined) return denial
     const id = this.#calls.links.serviceOf(key) ?? (await linkAtPeers(this.#host, key))
     const service = id && this.#host.registry.catalog.get(id)
@@ -88,7 +88,7 @@ export class ToolCalls {
   }
 
   #refuse(call: Caller, failure: Failure): Failure {
-    const refusal = callerDenial(call.caller) ?? failure
+    const refusal = scopeRefusal(call.caller) ?? failure
     this.#calls.countRefusal(call, refusal.code)
     return refusal
   }
@@ -115,7 +115,9 @@ export class ToolCalls {
       instancesOf(this.#host.registry, named.service).some((one) => asksForLogin(one) && toolsOf(one).size === 0)
     if (isUnlisted && (code === 'tool_not_found' || (code === 'agent_offline' && !isUnread()))) return providers
     if (code !== 'validation_failed' && code !== 'agent_error') return failure
-    const shown = providers.ok ? inOrderFor(this.#host.registry, viewer.caller, named, providers.value) : providers
+    const shown = providers.ok
+      ? inOrderFor(this.#host.registry, viewer.caller, named.service, toolOrUse(named.name), providers.value)
+      : providers
     return fail(code, message, { input_schema: (shown.ok && shown.value[0]?.tool.inputSchema) || {}, ...details })
   }
 

@@ -1,20 +1,14 @@
 /** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
+import { isShown, type NamedTool, splitToolId, unlessRebound, type Viewer } from '@rollcall/access'
 import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
 import { fail, meaningOfTool, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { isShown, offline, type Viewer } from './refusals.ts'
-import { instancesOf } from './route-call.ts'
-import { unlessRebound } from './rules/rebound.ts'
+import { instancesOf, offline } from './route-call.ts'
 
 export const ID_CHARS_MAX = 1_500
-const COLONS_MAX = 8
+
 /** As objects, the lists take about ten times the memory. */
 const PARSED_CHARS_MAX = 2 * 1024 * 1024
-
-export interface NamedTool {
-  readonly service: CatalogService
-  readonly name: string
-}
 
 /** An instance, and its definition of a tool. They differ during a deployment. */
 export interface Provider {
@@ -36,24 +30,6 @@ export const parseToolId = (registry: Registry, id: string): Result<NamedTool> =
   if (!named.ok) return named
   const reached = unlessRebound(registry, id.slice(0, -named.value.name.length - 1), named.value.service)
   return reached.ok ? named : reached
-}
-
-/** Both names can have colons, so it prefers the division at which the service has the tool. */
-export const splitToolId = (registry: Registry, id: string): Result<NamedTool> => {
-  const readings = [...id.matchAll(/:/g)].slice(0, COLONS_MAX).map(({ index }): Result<NamedTool> => {
-    const found = registry.catalog.find(id.slice(0, index).trim())
-    return found.ok ? ok({ service: found.value, name: id.slice(index + 1) }) : found
-  })
-  const known = readings.filter((one) => one.ok)
-  return (
-    (known.length > 1 ? known.find((one) => providersOf(registry, one.value).ok) : undefined) ??
-    known[0] ??
-    readings[0] ??
-    fail(
-      'validation_failed',
-      `invalid id ${quoteText(id)}: expected SERVICE:TOOL, such as payments/ledger:list_invoices`,
-    )
-  )
 }
 
 /** By the hash of their content, so none can be out of date. */

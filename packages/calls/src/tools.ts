@@ -1,3 +1,4 @@
+import type { Viewer } from '@rollcall/access'
 import type { EntityView, Principal } from '@rollcall/core'
 import type { EncoderAbsence } from '@rollcall/module'
 import type {
@@ -12,7 +13,6 @@ import type {
   WindowSession,
   WrittenObject,
 } from '@rollcall/protocol'
-import type { Viewer } from './refusals.ts'
 import type { OnFrame } from './sending/frames.ts'
 
 /** Answers have the same members at the API and at `/mcp`. */

@@ -35,10 +35,10 @@ test('Q2: of two changes that did not see each other, the stricter wins, whateve
     change(one, kind, strict, 1)
     for (const isOn of [!strict, strict, !strict]) change(other, kind, isOn, 9_999)
     fetchFrom(other, one)
-    assert.equal(other.get(keyOf(kind)).isOn, strict)
+    assert.equal(other.merged(keyOf(kind)).isOn, strict)
     change(other, kind, !strict)
     fetchFrom(one, other)
-    assert.deepEqual([one.get(keyOf(kind)).isOn, one.items.count], [!strict, 1])
+    assert.deepEqual([one.merged(keyOf(kind)).isOn, one.items.count], [!strict, 1])
   }
 })
 
@@ -47,7 +47,7 @@ test('Q2: of concurrent approvals, only the definitions that both have count', (
   change(one, 'approved', true, 1, ['a', 'b'])
   change(other, 'approved', true, 2, ['b', 'c'])
   fetchFrom(one, other)
-  assert.deepEqual(one.get(keyOf('approved')).values, ['b'])
+  assert.deepEqual(one.merged(keyOf('approved')).values, ['b'])
 })
 
 test('Q2: a change that returns after more later ones than a change names counts as concurrent', () => {
@@ -57,7 +57,7 @@ test('Q2: a change that returns after more later ones than a change names counts
   assert.equal(node.add(old), undefined)
   change(node, 'disable', false)
   node.add(old)
-  assert.deepEqual([node.get(keyOf('disable')).isOn, node.size], [true, 1])
+  assert.deepEqual([node.merged(keyOf('disable')).isOn, node.size], [true, 1])
 })
 
 test('Q2: nodes agree after any order of changes and fetches', async () => {
@@ -71,7 +71,7 @@ test('Q2: nodes agree after any order of changes and fetches', async () => {
         else fetchFrom(nodes[at], nodes[what])
       for (const node of nodes) for (const peer of nodes) fetchFrom(node, peer)
       assert.equal(
-        new Set(nodes.map((node) => `${base16(node.items.fingerprint())} ${node.get(keyOf('disable'))?.note}`)).size,
+        new Set(nodes.map((node) => `${base16(node.items.fingerprint())} ${node.merged(keyOf('disable'))?.note}`)).size,
         1,
       )
     }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hashOfToken, revocationRule, tokenIdOf } from '@rollcall/protocol'
+import { hashOfToken, tokenIdOf } from '@rollcall/protocol'
 import * as fc from 'fast-check'
 import { ClusterTokens } from '../src/index.ts'
 
@@ -35,7 +35,7 @@ test('P4c: a successor ends with a revocation that did not know of it, and so do
           (tokens) =>
             knew === undefined && !isRule
               ? tokens.apply({ tokenId: idOf(of) })
-              : tokens.applyRule(revocationRule(idOf(of), knew?.map(idOf))),
+              : tokens.applyRule({ kind: 'revoked_token', tokenId: idOf(of), spared: knew?.map(idOf) }),
       )
       const tokens = new ClusterTokens()
       const events = [...grants, ...ends].map((apply, at) => ({ apply, rank: order[at] }))

@@ -1,9 +1,11 @@
 /** Lets an admin end the logins of one person at all nodes, before they expire (Q7). */
+
+import { changerDenial } from '@rollcall/access'
 import { RuleOutcomeSchema } from '@rollcall/answers'
 import type { RuleBook } from '@rollcall/core'
 import { field, inBody, SUBJECT_CHARS_MAX } from '@rollcall/http'
-import { changeRules, changerDenial, type Route, route } from '@rollcall/module'
-import { type Failure, fail, logoutKeyOf, ok, quoteText } from '@rollcall/protocol'
+import { changeRules, type Route, route } from '@rollcall/module'
+import { type Failure, fail, ok, quoteText, setRule } from '@rollcall/protocol'
 import { isOfEntra } from './providers.ts'
 import type { Verified } from './verify.ts'
 
@@ -18,7 +20,9 @@ export const refusalOf = (rules: RuleBook, subject: string, { claims }: Verified
   const subjects =
     isOfEntra(claims) && typeof claims.oid === 'string' ? [subject, `${claims.iss}#${claims.oid}`] : [subject]
   const beganAt = [claims.auth_time, claims.iat].find((time) => typeof time === 'number') ?? 0
-  return subjects.some((one) => 1_000 * beganAt <= (rules.get(logoutKeyOf(one))?.timeMs ?? Number.NEGATIVE_INFINITY))
+  return subjects.some(
+    (one) => 1_000 * beganAt <= (rules.get({ kind: 'ended_logins', subject: one })?.timeMs ?? Number.NEGATIVE_INFINITY),
+  )
     ? ENDED
     : undefined
 }
@@ -45,7 +49,7 @@ export const refusalRoute = (issuersNow: () => readonly string[]): Route =>
           `invalid subject ${quoteText(subject, 200)}: expected ISSUER#SUB as \`rollcall audit log\` shows it; the issuers of this node are ${issuers.join(', ') || 'none'}`,
         )
       const plan = {
-        drafts: [{ ...logoutKeyOf(subject), isOn: true }],
+        drafts: [setRule({ kind: 'ended_logins', subject })],
         deeds: [{ action: 'end_logins', subject: 'login', detail: subject }],
       }
       return changeRules(call, () => changerDenial(call.context.registry, call.request.principal) ?? ok(plan))

@@ -1,5 +1,7 @@
 /** A name without a team means the service that claimed it first, which surprises the members of a team that came later. */
-import { type CatalogService, type Principal, plainName, type Registry, titleOf } from '@rollcall/core'
+
+import { type CatalogService, type Principal, type Registry, titleOf } from '@rollcall/core'
+import { plainName } from '@rollcall/protocol'
 
 /** Returns a warning if `asked` has reached the service of another team, although one of the caller's has that name. */
 export const namesakeWarning = (

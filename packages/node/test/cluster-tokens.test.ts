@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ClusterTokens } from '@rollcall/core'
-import { type Decision, hashOfToken, logoutKeyOf, ok, signDecision, tokenIdOf } from '@rollcall/protocol'
+import { type Decision, hashOfToken, ok, setRule, signDecision, tokenIdOf } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from '../../runtime/test/support/agent.ts'
 import { TestCluster, type TestNode, withCluster } from '../../runtime/test/support/cluster.ts'
@@ -149,15 +149,15 @@ test('P4, S4d: a restarted edge node accepts no token, and vouches for none, unt
 })
 
 test('Q7, S4d: a restarted edge node waits for the logins that were ended while it was down', async (t) => {
-  const key = logoutKeyOf('https://login.example#7')
-  const plan = ok({ drafts: [{ ...key, isOn: true }], deeds: [{ action: 'end_logins', subject: 'login' }] })
+  const key = { kind: 'ended_logins', subject: 'https://login.example#7' }
+  const plan = ok({ drafts: [setRule(key)], deeds: [{ action: 'end_logins', subject: 'login' }] })
   const change = async (cluster) =>
     assert.ok((await cluster.until(cluster.node(0).registry.rules.change(() => plan, {}))).ok)
   const { edge, heal, isReadyFor } = await afterMissing(t, change, '/rollcall/rules/1')
   const { rules } = edge.registry
   assert.deepEqual([isReadyFor('reads'), rules.isCurrent], [false, false])
   await heal()
-  assert.deepEqual([isReadyFor('reads'), rules.isCurrent, rules.get(key)?.isOn], [true, true, true])
+  assert.deepEqual([isReadyFor('reads'), rules.isCurrent, rules.get(key) !== undefined], [true, true, true])
 })
 
 test('P4b: a token ends after the overlap of its successor, in whichever order the two arrive', () => {

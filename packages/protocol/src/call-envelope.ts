@@ -2,9 +2,8 @@
  * What a node sends to a watcher for one MCP message, by whichever entrance that came (R9). A later release may add fields that a
  * watcher can ignore. A field that restricts a call, or another kind of session, needs a new flag in `callable`.
  */
-import { type Json, type JsonObject, parseJsonObject, textsIn } from './canonical-json.ts'
+import { isJsonObject, type Json, type JsonObject, parseJsonObject, textsIn } from './canonical-json.ts'
 import { ambiguityIn, contradictingHeader, type McpMessage, objectAt, parseMcpMessage } from './mcp-message.ts'
-import { type PermitJson, permitIn } from './permit.ts'
 import { type Failure, fail } from './result.ts'
 
 export const ENVELOPE_PATH = '/envelope'
@@ -135,4 +134,21 @@ export const envelopeOf = (fields: JsonObject, message: McpMessage | undefined):
 export const splitEnvelope = (text: string): Parameters<typeof envelopeOf> => {
   const end = text.indexOf('\n')
   return [parseJsonObject(text.slice(0, end)) ?? {}, parseMcpMessage(text.slice(end + 1))]
+}
+
+/** What the rules let one caller do at one instance (Q4). The watcher filters the lists of its server by it. */
+export interface PermitJson {
+  /** Patterns of the allowed tools. Absent if the caller may use the whole service. */
+  readonly only?: readonly string[] | undefined
+  /** Patterns of the disabled tools. */
+  readonly except?: readonly string[] | undefined
+  /** Fingerprints of tools and texts. Absent unless the cluster requires approval. */
+  readonly approved?: readonly string[] | undefined
+}
+
+const permitIn = (value: Json | undefined): PermitJson | undefined => {
+  if (!isJsonObject(value)) return undefined
+  const listed = (member: Json | undefined): readonly string[] | undefined =>
+    member === undefined ? undefined : textsIn(member)
+  return { only: listed(value.only), except: listed(value.except), approved: listed(value.approved) }
 }

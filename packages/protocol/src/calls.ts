@@ -101,18 +101,6 @@ export const callable: FieldType<Callable | undefined> = {
   read: readCallable,
 }
 
-/** Returns why an owner does not let a caller of these teams call a tool, or without one use the service at all. */
-export const offerDenial = (
-  { allow, tools }: Callable,
-  tool: string | undefined,
-  teams: readonly string[],
-): Failure | undefined => {
-  if (tool !== undefined && tools?.includes(tool) === false)
-    return fail('forbidden', 'its owner does not offer this tool')
-  if (allow.some((entry) => entry === 'callers' || teams.includes(entry))) return undefined
-  return fail('forbidden', `its owner allows only callers of ${cutText(allow.join(', '), 200)}`)
-}
-
 /** A tool without annotations may change anything. */
 export const isReadOnly = ({ annotations }: Tool): boolean =>
   isJsonObject(annotations) && annotations.readOnlyHint === true

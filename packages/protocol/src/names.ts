@@ -53,6 +53,9 @@ export const checkedName = (what: 'handle' | 'entity_name', text: unknown): Resu
 /** Returns a handle as people type it, such as `@Ada-Labs`, in the form in which it is claimed. */
 export const foldHandle = (text: string): string => foldText(text).replace(/^@(?=.)/, '')
 
+/** Names that differ only in case, spaces or Unicode form are one name. */
+export const plainName = (name: string): string => foldText(name).replace(/\s+/g, ' ')
+
 export const formatFqan = (fqan: Pick<Fqan, 'host' | 'handle' | 'name'>): string =>
   `${fqan.host}/${fqan.handle}/${fqan.name}`
 

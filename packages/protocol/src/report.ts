@@ -24,11 +24,12 @@ export const FEATURE_NAMES = [
   'policy',
   'keys',
   'unrouting',
+  'guards',
 ] as const
 export type Feature = (typeof FEATURE_NAMES)[number]
 
 /** The previous release lacks these, so their first use waits until all members have them. */
-export const NEW_FEATURES: readonly Feature[] = ['unrouting']
+export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards']
 
 export interface Report {
   /** Number of the process, as in its status. */

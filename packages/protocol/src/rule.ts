@@ -1,6 +1,8 @@
 /**
  * One change of a rule (Q1). The node that has accepted it signs it, and names the changes of that rule which it had seen. Clocks
  * therefore never decide between two changes.
+ *
+ * This is the form in which every kind of rule is signed, merged and stored. rule-codec.ts says what its fields mean for each kind.
  */
 import { certificateCheck } from './certificate.ts'
 import { decodeWith, encode, type Reader } from './codec.ts'
@@ -12,26 +14,18 @@ import { fail, ok, type Result } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { base16, fromBase16 } from './text.ts'
 
-/** Each kind, and whether it is stricter while it is on or off. Append only; a new kind needs a feature. */
+/** Each stored kind, and whether it is stricter while it is on or off. Append only; a new kind needs a feature. */
 export const STRICTER = {
-  /** `item` is a pattern of tools, or empty for all. Without a service, it holds for the whole team. For `values`, see Q8. */
   disable: 'on',
-  /** `item` is `allow` or `watcher`: only what such rules name passes. That of an admin lists the team's rules that still count. */
   limit: 'on',
-  /** `item` is the name of a team or `callers`, a space, and a pattern of tools. */
   allow: 'off',
-  /** `item` is the id of a watcher, and `note` its name. */
   watcher: 'off',
-  /** The whole cluster requires approval. */
   approval: 'on',
-  /** `values` are the approved fingerprints. */
   approved: 'off',
-  /** `item` is the subject of logins. Those that began up to `timeMs` are refused. revocation.ts has its other items. */
   logout: 'on',
-  /** `item` is a hash of a service and a caller. `values` has the instance at which their credential counts, if any (R15a). */
   account: 'on',
-  /** `values` say who has changed which rules, for the audit logs of all full nodes (A3). */
   record: 'on',
+  guard: 'on',
 } as const
 export type RuleKind = keyof typeof STRICTER
 const KINDS = Object.keys(STRICTER) as readonly RuleKind[]
@@ -77,11 +71,11 @@ export interface RuleDraft extends RuleKey {
   readonly note?: string
 }
 
-export interface Rule extends Required<RuleDraft> {
+export interface StoredRule extends Required<RuleDraft> {
   readonly timeMs: number
 }
 
-export interface SignedRule extends Rule {
+export interface SignedRule extends StoredRule {
   /** Has the form of the id of an entity, which the messages of a sync expect. */
   readonly id: EntityId
   readonly hash: Uint8Array
@@ -93,8 +87,12 @@ export interface SignedRule extends Rule {
 const ID_BYTES = 16
 const idOf = (hash: Uint8Array): EntityId => `zns:${base16(hash.subarray(0, ID_BYTES))}` as EntityId
 
-export const signRule = (node: MemberSigner, rule: Rule, replaces: readonly EntityId[]): Uint8Array => {
-  const { kind, team, service, isOfAdmin, item, isOn, values, note, timeMs } = rule
+export const signRule = (
+  node: MemberSigner,
+  rule: RuleDraft & { readonly timeMs: number },
+  replaces: readonly EntityId[],
+): Uint8Array => {
+  const { kind, team, service, isOfAdmin, item, isOn, values = [], note = '', timeMs } = rule
   const earlier = replaces.map((id) => fromBase16(id.slice(-2 * ID_BYTES)) ?? null)
   const fields = [kind, team, service, Number(isOfAdmin), item, Number(isOn), values, note, timeMs, earlier]
   return sealEnvelope('rule', encode(fields), node)
@@ -117,7 +115,7 @@ export const ruleChecks = (clusterKey: Uint8Array, { bytes }: SignedRule): Resul
   return admission ? ok([admission, envelopeCheck(envelope.value)]) : fail('malformed', 'invalid certificate')
 }
 
-const readRule = (reader: Reader): Rule & Pick<SignedRule, 'replaces'> => {
+const readRule = (reader: Reader): StoredRule & Pick<SignedRule, 'replaces'> => {
   const { itemCharsMax, valuesMax, noteCharsMax, replacedMax } = RULE_LIMITS
   return {
     kind: reader.kind('kind', KINDS),
@@ -146,12 +144,3 @@ export const RULE_ACTIONS = [
   'any_watcher',
 ] as const
 export type RuleAction = (typeof RULE_ACTIONS)[number]
-
-/** Names the rule with which an admin has ended the logins of a person (Q7). */
-export const logoutKeyOf = (subject: string): RuleKey => ({
-  kind: 'logout',
-  team: '',
-  service: '',
-  isOfAdmin: true,
-  item: subject,
-})

@@ -9,8 +9,8 @@ import {
   NEW_FEATURES,
   ok,
   parsePolicySettings,
+  setRule,
   signDecision,
-  unroutingRule,
 } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { Agent } from './support/agent.ts'
@@ -24,7 +24,7 @@ test('V5, P4d: no instance is taken out of routing while a member would go on ro
     2,
     async (cluster) => {
       const [node, old] = [cluster.node(0), cluster.node(1)]
-      const plan = { drafts: [unroutingRule({ id: new Agent(0).id, writtenMs: 1 })], deeds: [] }
+      const plan = { drafts: [setRule({ kind: 'unrouted', instance: new Agent(0).id, writtenMs: 1 })], deeds: [] }
       const unroute = () => cluster.until(node.registry.rules.change(() => ok(plan), { requestId: '', address: '' }))
       const restart = async (change) => {
         await old.stop()

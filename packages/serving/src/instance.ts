@@ -1,5 +1,7 @@
 /** Takes the calls of one instance, for as long as its owner offers it. */
+
 import { randomUUID } from 'node:crypto'
+import { NOT_CALLABLE, offerRefusal, Permit } from '@rollcall/access/offer'
 import type { Clock, McpDialect } from '@rollcall/client'
 import {
   calledTool,
@@ -12,9 +14,7 @@ import {
   isListening,
   type JsonObject,
   type LoginRequest,
-  offerDenial,
   ok,
-  Permit,
   type Result,
   traceIn,
   unclearRequest,
@@ -81,7 +81,6 @@ export interface ServedEntry {
 const NAME_CHARS_MAX = 200
 /** A restart that takes longer goes on after its answer. */
 const RESTART_ANSWER_MS = 10_000
-const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
 const READS_SECRETS = fail('forbidden', 'its server could read the secrets of its watcher, so it is not offered')
 const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
 
@@ -174,7 +173,7 @@ export class ServedInstance {
     if ('code' in offer) return offer
     // Whoever is no longer allowed can still end a login, and the team connects so that the tools can be read.
     const isFree = request.step === 'show' || request.step === 'end' || accounts.isMember(request)
-    const denial = isFree ? undefined : offerDenial(offer.callable, undefined, request.teams)
+    const denial = isFree ? undefined : offerRefusal(offer.callable, undefined, request.teams)
     const result = denial ?? (await this.#loginSteps.run(request.caller, () => accounts.logIn(request)))
     return result.ok ? result : published(result, offer)
   }
@@ -197,7 +196,7 @@ export class ServedInstance {
     const [access, tool] = [this.#accounts.accessOf(envelope, isAgent), calledTool(message)]
     const denial =
       unclearRequest(envelope) ??
-      offerDenial(first.callable, tool, teams) ??
+      offerRefusal(first.callable, tool, teams) ??
       // The watcher answers all other requests for an agent by itself.
       (isAgent && tool === undefined ? undefined : access?.refusal)
     if (denial !== undefined) return denial
@@ -215,7 +214,7 @@ export class ServedInstance {
       callable: this.#entry.target().callable ?? first.callable,
     })
     const whileAllowed: Incoming['write'] = (frame) =>
-      offerDenial(offer().callable, tool, teams) ? undefined : write(frame)
+      offerRefusal(offer().callable, tool, teams) ? undefined : write(frame)
     return { envelope, signal, write: isListening(envelope) ? whileAllowed : write, server, access, offer }
   }
 

@@ -7,7 +7,7 @@ import { ConcurrencyLimit } from './concurrency-limit.ts'
 import type { Admitted, Exchange, Incoming, Served } from './exchange.ts'
 import { failedStart, failureOf, isHeldByOther, lostSession, NO_SESSION, NOT_APPROVED, unusable } from './failures.ts'
 import { ClientExchange } from './own-address/client-exchange.ts'
-import { methodRefusal } from './own-address/offered.ts'
+import { whyNotOffered } from './own-address/offered.ts'
 import { published } from './owners-secrets.ts'
 import type { Link } from './sessions/called-server.ts'
 import type { SessionPool } from './sessions/pool.ts'
@@ -79,7 +79,7 @@ export class Pipeline {
     const { session, message } = request.envelope
     const isPinned = pinnedId(request.envelope) !== undefined
     if (isPinned && found === undefined) return NO_SESSION
-    const refusal = message && methodRefusal(message, isPinned, request.offer())
+    const refusal = message && whyNotOffered(message, isPinned, request.offer())
     if (refusal !== undefined) return exchange.refuse(refusal)
     const end = session.kind === 'window' || message?.method === 'tools/call' ? this.#sessions.takeEnd(key) : undefined
     if (end && (end.refuses === 'everybody' || session.kind === 'client' || session.isModel))

@@ -1,21 +1,31 @@
 /** `/v1/rules/admins`: all rules of admins at once, as a policy file has them (Q8). */
 import {
+  adminRulesOf,
+  changerDenial,
+  deedsOf,
+  differencesOf,
+  draftsOf,
+  dueParts,
+  needsApproval,
+  type Part,
+  planRules,
+  scopesWithRules,
+  unmatchedIn,
+} from '@rollcall/access'
+import {
   AdminRuleListSchema,
-  type AdminRulesJson,
   AdminRulesSchema,
+  AssertedSchema,
   type PolicyDifferenceJson,
   RulesAppliedSchema,
 } from '@rollcall/answers'
-import type { Registry, RulePlan } from '@rollcall/core'
+import type { RulePlan } from '@rollcall/core'
 import { type Field, field, inBody, invalidField, mapResult } from '@rollcall/http'
-import { changeRules, changerDenial, type Route, route } from '@rollcall/module'
+import { changeRules, type Route, route } from '@rollcall/module'
 import { LIMITS, ok, type Result, RULE_LIMITS } from '@rollcall/protocol'
+import type { Static, TSchema } from '@sinclair/typebox'
 import { Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
-import { deedsOfPlan, planFile, scopesOfAdmins, unmatchedIn } from '../rules/file-plan.ts'
-import { needsApproval } from '../rules/policy.ts'
-import { titleOfTarget } from '../rules/target.ts'
-import { adminRulesOf, type ServicePlan } from '../rules/wanted.ts'
 import { texts } from './rules.ts'
 
 const OF_OPERATORS = { access: 'admin', admitsClusterKey: true, served: 'local', needsReady: true } as const
@@ -23,11 +33,18 @@ const description = 'Requires an admin or the cluster key, and a full node.'
 /** Signing more in one request would hold up heartbeats. */
 const DRAFTS_AT_ONCE = 500
 
-const ServicesSchema = Type.Array(AdminRulesSchema, { maxItems: RULE_LIMITS.rulesMax })
-const SERVICES: Field<readonly AdminRulesJson[]> = {
-  schema: ServicesSchema,
-  read: (value, name) =>
-    Value.Check(ServicesSchema, value) ? ok(value) : invalidField(name, 'a list as GET returns it'),
+/** @param absent the value without the field. Without one, the field is required. */
+const listOf = <Item extends TSchema>(item: Item, absent?: readonly Static<Item>[]): Field<readonly Static<Item>[]> => {
+  const schema = Type.Array(item, { maxItems: RULE_LIMITS.rulesMax })
+  return {
+    schema: absent ? Type.Optional(schema) : schema,
+    read: (value, name) => {
+      const given: unknown = value ?? absent
+      return Value.Check(schema, given)
+        ? ok(given)
+        : invalidField(name, `a list of at most ${RULE_LIMITS.rulesMax} objects, as OpenAPI describes them`)
+    },
+  }
 }
 
 export const adminRuleRoutes: readonly Route[] = [
@@ -44,7 +61,7 @@ export const adminRuleRoutes: readonly Route[] = [
     },
     handler: ({ context: { registry } }) =>
       ok({
-        services: Array.from(scopesOfAdmins(registry).values(), (scope) => adminRulesOf(registry, scope)),
+        services: Array.from(scopesWithRules(registry, 'admins').values(), (scope) => adminRulesOf(registry, scope)),
         approval_required: needsApproval(registry),
       }),
   }),
@@ -56,7 +73,8 @@ export const adminRuleRoutes: readonly Route[] = [
     takesContents: true,
     body: inBody({
       teams: texts(LIMITS.decisionsMax, 'The teams whose services are all listed.'),
-      services: SERVICES,
+      services: listOf(AdminRulesSchema),
+      asserted: listOf(AssertedSchema, []),
       check: field.flag({ description: 'Changes nothing.' }),
       prune: field.flag({
         description:
@@ -75,43 +93,34 @@ export const adminRuleRoutes: readonly Route[] = [
     handler: async (call) => {
       const [{ registry }, { body }] = [call.context, call]
       if (body.check)
-        return mapResult(planFile(registry, body), (plans) => ({
-          differences: plans.flatMap(differencesOf),
+        return mapResult(planRules(registry, body), (plans) => ({
+          differences: plans.flatMap(({ parts }) => parts).flatMap(differencesOf),
+          asserted: body.asserted.length,
           unmatched: plans.flatMap((plan) => unmatchedIn(registry, plan)),
-          has_more: plans.some(({ drafts }) => drafts.length > 0),
+          has_more: dueParts(plans, true).length > 0,
         }))
       const done = { differences: [] as PolicyDifferenceJson[], unmatched: [], has_more: false }
       const outcome = await changeRules(call, (): Result<RulePlan> => {
-        const plans = changerDenial(registry, call.request.principal) ?? planFile(registry, body)
+        const plans = changerDenial(registry, call.request.principal) ?? planRules(registry, body)
         if (!plans.ok) return plans
-        const due = plans.value.filter((plan) => plan.drafts.length > 0 && (body.may_widen || !widens(plan)))
+        const due = dueParts(plans.value, body.may_widen)
         const first = firstOf(due)
         Object.assign(done, {
           differences: first.flatMap(differencesOf),
           has_more: first.length < due.length,
-          held_back: !body.may_widen && plans.value.some(widens),
+          held_back: due.length < dueParts(plans.value, true).length,
         })
-        return ok(rulePlanOf(registry, first))
+        return ok({ drafts: first.flatMap(draftsOf), deeds: first.flatMap((part) => deedsOf(registry, part)) })
       })
       return mapResult(outcome, ({ changed: _, ...confirmation }) => ({ ...done, ...confirmation }))
     },
   }),
 ]
 
-const widens = ({ differences }: ServicePlan): boolean => differences.some((one) => one.widens)
-
-const differencesOf = ({ scope, differences }: ServicePlan): readonly PolicyDifferenceJson[] =>
-  differences.map((one) => ({ ...one, text: `${titleOfTarget(scope)}: ${one.text}` }))
-
-const firstOf = (plans: readonly ServicePlan[]): readonly ServicePlan[] => {
+const firstOf = (parts: readonly Part[]): readonly Part[] => {
   let count = 0
-  return plans.filter(({ drafts }, at) => {
-    count += drafts.length
+  return parts.filter(({ steps }, at) => {
+    count += steps.length
     return at === 0 || count <= DRAFTS_AT_ONCE
   })
 }
-
-const rulePlanOf = (registry: Registry, plans: readonly ServicePlan[]): RulePlan => ({
-  drafts: plans.flatMap(({ drafts }) => drafts),
-  deeds: plans.flatMap((plan) => deedsOfPlan(registry, plan)),
-})

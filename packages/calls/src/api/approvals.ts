@@ -1,14 +1,14 @@
 /** `/v1/approvals`: what waits for an admin, and its approval. */
 
+import { changerDenial, needsApproval } from '@rollcall/access'
 import { ApprovalSchema, ApprovedSchema, RuleOutcomeSchema } from '@rollcall/answers'
 import type { RulePlan } from '@rollcall/core'
 import { type Field, inBody, invalidField, mapResult } from '@rollcall/http'
-import { changeRules, changerDenial, type Route, route } from '@rollcall/module'
-import { ok, type Result } from '@rollcall/protocol'
+import { changeRules, type Route, route } from '@rollcall/module'
+import { endRule, ok, type Result, setRule } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { deedsOfApproval } from '../rules/approval-deeds.ts'
-import type { Approvals, Waiting } from '../rules/approvals.ts'
-import { APPROVAL, needsApproval } from '../rules/policy.ts'
+import { deedsOfApproval } from '../approval/approval-deeds.ts'
+import type { Approvals, Waiting } from '../approval/approvals.ts'
 import { reviewRoute, SERVICE } from './review.ts'
 import { CHANGES_RULES, refuseChange, texts } from './rules.ts'
 
@@ -81,7 +81,10 @@ export const approvalRoutes = (approvals: Approvals): readonly Route[] => [
       const plan = (): Result<RulePlan> => {
         // A second `on` must not approve what waits.
         if (needsApproval(registry) || !required)
-          return ok({ drafts: needsApproval(registry) ? [{ ...APPROVAL, isOn: required }] : [], deeds: [deed] })
+          return ok({
+            drafts: needsApproval(registry) ? [(required ? setRule : endRule)({ kind: 'approval' })] : [],
+            deeds: [deed],
+          })
         return mapResult(approvals.require(), ({ drafts, deeds, ...approved }) => {
           Object.assign(counts, approved)
           return {

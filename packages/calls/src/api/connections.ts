@@ -1,6 +1,7 @@
 /** `/v1/connections`: the accounts and keys with which a caller's calls run. */
+import type { Viewer } from '@rollcall/access'
 import { ConnectingSchema, ConnectionListSchema, ConnectionSchema } from '@rollcall/answers'
-import { allows, type Principal } from '@rollcall/core'
+import { allows, type Principal, scopeDenial } from '@rollcall/core'
 import {
   type Field,
   field,
@@ -11,7 +12,6 @@ import {
   readDenial,
   requestContext,
   SUBJECT_CHARS_MAX,
-  scopeDenial,
 } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
@@ -26,7 +26,6 @@ import {
 import { Type } from '@sinclair/typebox'
 import type { Connections } from '../logins/connections.ts'
 import { endsOf } from '../logins/ended.ts'
-import type { Viewer } from '../refusals.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 import { texts } from './rules.ts'
 

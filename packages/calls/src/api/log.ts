@@ -1,7 +1,7 @@
 /** `/v1/audit/calls`: who called which tool, from the logs of all nodes. */
 
 import { CallLogSchema, type CallSummaryJson, CallSummarySchema, type LoggedCallJson } from '@rollcall/answers'
-import { ANONYMOUS, isOperator, type Registry } from '@rollcall/core'
+import { ANONYMOUS, isOperator, type Registry, scopeDenial } from '@rollcall/core'
 import {
   field,
   inQuery,
@@ -9,7 +9,6 @@ import {
   isoTime,
   mapResult,
   SUBJECT_CHARS_MAX,
-  scopeDenial,
   serviceFilter,
   type Values,
   withoutEmpty,

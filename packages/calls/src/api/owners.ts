@@ -1,7 +1,8 @@
 /** What the team of a callable service asks its watchers (R16). */
+import { isOffered } from '@rollcall/access'
 import { type DiagnosisJson, DiagnosisSchema, type RestartJson, RestartSchema } from '@rollcall/answers'
-import { ANONYMOUS, allows, type EntityView, healthIn, isRouted, titleOf, writesFor } from '@rollcall/core'
-import { field, inBody, loggedCaller, scopeDenial } from '@rollcall/http'
+import { ANONYMOUS, allows, type EntityView, healthIn, isRouted, scopeDenial, titleOf, writesFor } from '@rollcall/core'
+import { field, inBody, loggedCaller } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   cutText,
@@ -14,7 +15,6 @@ import {
   STEP_NAMES,
 } from '@rollcall/protocol'
 import { watcherNameOf } from '../logins/links.ts'
-import { isOffered } from '../refusals.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 

@@ -1,15 +1,14 @@
 /** `GET /v1/approvals`: what waits for an admin, and how it differs from what is approved. */
 
+import { fingerprintOfText, needsApproval, scopeOf, textsOf } from '@rollcall/access'
 import { ApprovalsSchema, type DefinitionJson } from '@rollcall/answers'
 import type { CatalogService, Registry, ToolSet } from '@rollcall/core'
 import { field, inQuery, mapResult } from '@rollcall/http'
 import { diffTools, type Route, route } from '@rollcall/module'
-import { fingerprintOfText, meaningOfTool, ok, type Tool } from '@rollcall/protocol'
-import type { Approvals, Waiting, WaitingService } from '../rules/approvals.ts'
-import { textsOf } from '../rules/definitions.ts'
-import { disabledCopyWarning, disabledServices } from '../rules/disabled-copies.ts'
-import { lookAlikeWarning } from '../rules/look-alikes.ts'
-import { approvalsKey, needsApproval, scopeOf } from '../rules/policy.ts'
+import { meaningOfTool, ok, type Tool } from '@rollcall/protocol'
+import type { Approvals, Waiting, WaitingService } from '../approval/approvals.ts'
+import { disabledCopyWarning, disabledServices } from '../approval/disabled-copies.ts'
+import { lookAlikeWarning } from '../approval/look-alikes.ts'
 import { ID_CHARS_MAX, prefixOf, toolsOf } from '../tool-id.ts'
 import { READS_RULES } from './rules.ts'
 
@@ -52,7 +51,7 @@ export const reviewRoute = (approvals: Approvals): Route =>
 
 /** Approvals are only fingerprints. The definitions come from other instances, and from the history of this node. */
 const differencesIn = async (registry: Registry, { service, waiting }: WaitingService): Promise<DefinitionJson[]> => {
-  const approved = new Set(registry.rules.get(approvalsKey(scopeOf(registry, service)))?.values)
+  const approved = new Set(registry.rules.get({ kind: 'approved', ...scopeOf(registry, service) })?.fingerprints)
   const earlier = await earlierOf(registry, service)
   const compared = (one: Waiting): readonly [before: ToolSet, after: ToolSet] => {
     const { kind, name, entity } = one

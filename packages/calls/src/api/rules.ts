@@ -1,5 +1,23 @@
 /** `/v1/rules`: who may call what. */
 import {
+  type Asked,
+  addsRule,
+  covers,
+  draftsFor,
+  inOrder,
+  namesWithoutRule,
+  needsApproval,
+  parseTarget,
+  policyOf,
+  scopesWithRules,
+  serviceIn,
+  type Target,
+  titleOfScope,
+  titleOfTools,
+  toolsOfRule,
+  whyUnmatched,
+} from '@rollcall/access'
+import {
   type RuleJson,
   RuleListSchema,
   RuleOutcomeSchema,
@@ -10,23 +28,21 @@ import type { Deed, Registry } from '@rollcall/core'
 import { type Field, field, inBody, inQuery, invalidField, isoTime, mapResult, warn } from '@rollcall/http'
 import { changeRules, type Route, route } from '@rollcall/module'
 import {
-  compareText,
+  ALL_TOOLS,
+  type Disable,
   type Failure,
-  matchesPattern,
+  type Guard,
+  type InForce,
+  identityOf,
+  type Listed,
   ok,
   RULE_ACTIONS,
   RULE_LIMITS,
-  type Rule,
   type RuleScope,
   revealed,
-  spelling,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Approvals } from '../rules/approvals.ts'
-import { type Asked, addsRule, draftsFor, namesWithoutRule } from '../rules/changes.ts'
-import { serviceIn, whyUnmatched } from '../rules/matches.ts'
-import { ALL_CALLERS, ALL_TOOLS, allowedBy, needsApproval, policyOf, toolsOfRule } from '../rules/policy.ts'
-import { parseTarget, type Target, titleOfTarget } from '../rules/target.ts'
+import type { Approvals } from '../approval/approvals.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
 export const READS_RULES = { access: 'everyone', cost: 'read', served: 'forwarded', needsReady: true } as const
@@ -64,7 +80,9 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
     docs: { summary: 'List the rules of services', tag: 'search', responses: { 200: RuleListSchema } },
     handler: ({ context: { registry }, query: { service, limit, offset } }) => {
       const scopes =
-        service === '' ? ok(scopesWithRules(registry)) : mapResult(parseTarget(registry, service), (one) => [one])
+        service === ''
+          ? ok([...scopesWithRules(registry, 'anybody').values()])
+          : mapResult(parseTarget(registry, service), (one) => [one])
       return mapResult(scopes, (all) => ({
         services: all.slice(offset, offset + limit).map((scope) => rulesJson(registry, approvals, scope)),
         total: all.length,
@@ -120,36 +138,29 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
 
 const deedOf = ({ cluster }: Registry, { action, target, names, reason }: Asked): Deed => ({
   action,
-  subject: target.found?.id ?? titleOfTarget({ ...target, tools: '' }),
+  subject: target.found?.id ?? titleOfScope(target),
   team: cluster.teams.list().find(({ name }) => name === target.team)?.id,
   name: target.found?.name ?? (target.service || '*'),
-  detail: [target.tools && `the tool ${target.tools}`, names.join(', '), reason].filter(Boolean).join('; '),
+  detail: [target.tools !== ALL_TOOLS && `the tool ${target.tools}`, names.join(', '), reason]
+    .filter(Boolean)
+    .join('; '),
 })
 
 const warningsOn = (registry: Registry, { action, target }: Asked): readonly string[] => {
-  const { tools } = target
   if (action === 'enable') {
-    const covers = ({ item }: Rule): boolean =>
-      item === '' || tools === '' || matchesPattern(spelling(item), spelling(tools))
-    const left = policyOf(registry, target).disables.filter(covers)
-    return left.map((rule) => `${titleOfTarget({ ...rule, tools: rule.item })} is still disabled`).slice(0, 5)
+    const left = policyOf(registry, target).disables.filter(
+      ({ tools }) => target.tools === ALL_TOOLS || covers(tools, target.tools),
+    )
+    return left.map((rule) => `${titleOfTools(rule, rule.tools)} is still disabled`).slice(0, 5)
   }
   const unmatched = addsRule(action) && whyUnmatched(registry, target, action === 'disable')
   return unmatched ? [unmatched] : []
 }
 
-const lockedOut = (registry: Registry, { action, target }: Asked): readonly string[] => {
-  const allowed = policyOf(registry, target).allows?.map((rule) => allowedBy(rule).team) ?? []
-  return action !== 'allow' || allowed.includes(target.team) || allowed.includes(ALL_CALLERS)
+const lockedOut = (registry: Registry, { action, target }: Asked): readonly string[] =>
+  action !== 'allow' || policyOf(registry, target).allowsFor([target.team]).length > 0
     ? []
-    : [`no rule allows ${target.team} itself, so its members cannot call ${titleOfTarget({ ...target, tools: '' })}`]
-}
-
-const scopesWithRules = (registry: Registry): readonly RuleScope[] => {
-  const on = [...registry.rules.all()].filter(({ kind, isOn }) => isOn && (kind === 'disable' || kind === 'limit'))
-  const byTitle = new Map(on.map(({ team, service }) => [titleOfTarget({ team, service }), { team, service }]))
-  return [...byTitle].sort(([one], [other]) => compareText(one, other)).map(([, scope]) => scope)
-}
+    : [`no rule allows ${target.team} itself, so its members cannot call ${titleOfScope(target)}`]
 
 const rulesJson = (
   registry: Registry,
@@ -157,20 +168,17 @@ const rulesJson = (
   scope: RuleScope & Partial<Target>,
   isDisable = true,
 ): ServiceRulesJson => {
-  const { disables, allows, watchers } = policyOf(registry, scope)
-  const service = titleOfTarget({ ...scope, tools: '' })
+  const { disables, allows, watchers, guards } = policyOf(registry, scope)
   const found = scope.found ?? serviceIn(registry, scope)
-  const unmatched = whyUnmatched(registry, { tools: '', ...scope, found }, isDisable)
-  const marked = (rule: Rule): RuleJson => ({
-    ...ruleJson(rule),
-    ...(whyUnmatched(registry, { ...rule, found, tools: toolsOfRule(rule) }, rule.kind === 'disable') && {
-      unmatched: true,
-    }),
-  })
-  const sorted = (rules: readonly Rule[] = []): readonly Rule[] => rules.toSorted((a, b) => compareText(a.item, b.item))
+  const unmatched = whyUnmatched(registry, { tools: ALL_TOOLS, ...scope, found }, isDisable)
+  const marked = (rule: InForce<Listed | Disable | Guard>): RuleJson => {
+    const target = { team: rule.team, service: rule.service, found, tools: toolsOfRule(rule) }
+    return { ...ruleJson(rule), ...(whyUnmatched(registry, target, rule.kind === 'disable') && { unmatched: true }) }
+  }
+  const rules = [disables, allows?.listed ?? [], watchers?.listed ?? [], guards]
   return {
-    service,
-    rules: [...sorted(disables), ...sorted(allows), ...sorted(watchers)].map(marked),
+    service: titleOfScope(scope),
+    rules: rules.flatMap((ofOneKind) => inOrder<InForce<Listed | Disable | Guard>>(ofOneKind)).map(marked),
     only_allowed: allows !== undefined,
     only_watchers: watchers !== undefined,
     waiting: found !== undefined && needsApproval(registry) ? approvals.waitingIn(found).length : 0,
@@ -178,12 +186,16 @@ const rulesJson = (
   }
 }
 
-const ruleJson = (rule: Rule): RuleJson => {
-  const { kind, item, note, isOfAdmin, timeMs } = rule
-  const common = { service: titleOfTarget(rule), by: isOfAdmin ? 'admin' : 'team', at: isoTime(timeMs) } as const
-  if (kind === 'watcher') return { kind, ...common, watcher: { id: item, name: note } }
-  if (kind !== 'allow')
-    return { kind: 'disable', ...common, ...(item && { tools: item }), ...(note && { reason: revealed(note) }) }
-  const { team, tools } = allowedBy(rule)
-  return { kind, ...common, team, ...(tools !== ALL_TOOLS && { tools }) }
+export const ruleJson = (rule: InForce<Listed | Disable | Guard>): RuleJson => {
+  const common = {
+    kind: rule.kind,
+    service: titleOfScope(rule),
+    by: rule.isOfAdmin ? 'admin' : 'team',
+    at: isoTime(rule.timeMs),
+  } as const
+  if (rule.kind === 'watcher') return { ...common, watcher: { id: rule.watcher, name: rule.name } }
+  if (rule.kind === 'guard') return { ...common, guard: identityOf(rule) }
+  const tools = rule.tools !== ALL_TOOLS && { tools: rule.tools }
+  if (rule.kind === 'allow') return { ...common, team: rule.caller, ...tools }
+  return { ...common, ...tools, ...(rule.reason && { reason: revealed(rule.reason) }) }
 }

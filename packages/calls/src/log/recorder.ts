@@ -1,12 +1,12 @@
 /** Writes each call into the log on the disk, into the metrics, and if the operator wants that to the output of the node. */
 
 import { randomUUID } from 'node:crypto'
+import type { NamedTool } from '@rollcall/access'
 import { ANONYMOUS, addressOf, type EntityView, isPrivate } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import { cutText, type Failure, MAY_WRITE } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { watcherNameOf } from '../logins/links.ts'
-import type { NamedTool } from '../tool-id.ts'
 import type { Caller } from '../tools.ts'
 import type { CallLog } from './call-log.ts'
 import { NAME_CHARS_MAX, titleIn } from './line.ts'

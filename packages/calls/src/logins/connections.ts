@@ -1,4 +1,14 @@
 /** Passes the steps of a login to the watchers of a service. The node keeps nothing of them, so each step can come to another (R15). */
+import {
+  decide,
+  isOfBystander,
+  isOffered,
+  isOfOtherWatcher,
+  policyAt,
+  USE,
+  unlessRebound,
+  type Viewer,
+} from '@rollcall/access'
 import type { ConnectingJson, ConnectionJson } from '@rollcall/answers'
 import {
   type CatalogService,
@@ -24,12 +34,9 @@ import {
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import type { OfferedServices } from '../offered-services.ts'
-import { callDenial, callerFields, isOfBystander, isOffered, type Viewer } from '../refusals.ts'
 import { byRankFor } from '../route-call.ts'
-import { unlessRebound } from '../rules/rebound.ts'
-import { isOfOtherWatcher, policyAt } from '../rules/verdict.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
-import { logoutMsOf } from './ended.ts'
+import { callerFields, logoutMsOf } from './ended.ts'
 import { asksForLogin, loginLinkOf, redirectUriOf, watcherNameOf } from './links.ts'
 import { type Account, isPersonal, isReplacedAt, noteHolder } from './replaced.ts'
 
@@ -202,10 +209,11 @@ export class Connections {
   /** The team may connect even if it may not call, because the tools are read with its login. */
   #useDenial(caller: Principal, entity: EntityView): Failure | undefined {
     const { registry } = this.#host
-    const denial = callDenial(registry, caller, entity, undefined)
-    if (!isMember(caller, entity) || isOfBystander(denial)) return denial
-    const policy = policyAt(registry, entity)
-    return policy !== undefined && isOfOtherWatcher(registry, policy, entity) ? denial : undefined
+    const decision = decide(registry, caller, entity, USE)
+    if (decision.ok) return undefined
+    // A limited token is for its tools alone.
+    if (!isMember(caller, entity) || caller.tools !== undefined || isOfBystander(decision)) return decision
+    return isOfOtherWatcher(registry, policyAt(registry, entity), entity) ? decision : undefined
   }
 
   #mayConnect(caller: Principal, entity: EntityView): boolean {

@@ -1,9 +1,12 @@
 /** Tells watchers whose credentials to use, and whose to delete (R15). */
+import { teamsOf } from '@rollcall/access'
 import { hasExpired, type Principal, type Registry } from '@rollcall/core'
-import { logoutKeyOf, TOKEN_SUBJECT, tokenIdIn } from '@rollcall/protocol'
+import type { CallEnvelope } from '@rollcall/protocol'
+import { TOKEN_SUBJECT, tokenIdIn } from '@rollcall/protocol'
 
 /** Returns when an admin last ended the logins of a person, or 0. The person may have logged in again since. */
-export const logoutMsOf = ({ rules }: Registry, subject: string): number => rules.get(logoutKeyOf(subject))?.timeMs ?? 0
+export const logoutMsOf = ({ rules }: Registry, subject: string): number =>
+  rules.get({ kind: 'ended_logins', subject })?.timeMs ?? 0
 
 /** Returns the subject by which watchers know a caller. The successor of a token keeps it, and with it the connected accounts. */
 export const lastingSubjectOf = ({ cluster }: Registry, { subject }: Principal): string => {
@@ -29,3 +32,13 @@ export const endsOf = (registry: Registry, subjects: readonly string[], nowMs: n
   }
   return Object.fromEntries(subjects.map((subject) => [subject, endOf(subject)] as const).filter(([, ms]) => ms > 0))
 }
+
+/** What a watcher learns about a caller. */
+export const callerFields = (
+  registry: Registry,
+  caller: Principal,
+): Pick<CallEnvelope, 'caller' | 'callerName' | 'teams'> => ({
+  caller: lastingSubjectOf(registry, caller),
+  callerName: caller.note,
+  teams: teamsOf(registry, caller),
+})

@@ -2,9 +2,11 @@
  * Keeps calls away from a credential that its person has replaced while its watcher was away (R15a). Only the nodes can remember that,
  * so they keep a rule which names the instances whose credentials count.
  */
+
 import { createHash } from 'node:crypto'
 import type { CatalogService, EntityView, Principal, Registry, RequestContext, RulePlan } from '@rollcall/core'
-import { type Failure, fail, ok, type Result, type RuleKey } from '@rollcall/protocol'
+import type { AccountHolders } from '@rollcall/protocol'
+import { type Failure, fail, ok, type Result, setRule } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { lastingSubjectOf } from './ended.ts'
 
@@ -15,12 +17,9 @@ export interface Account {
 
 export const REPLACED = fail('login_required', 'you have not connected your account at a watcher that answers')
 
-const keyOf = (registry: Registry, { caller, service }: Account): RuleKey => ({
+const accountOf = (registry: Registry, { caller, service }: Account): Pick<AccountHolders, 'kind' | 'account'> => ({
   kind: 'account',
-  team: '',
-  service: '',
-  isOfAdmin: false,
-  item: createHash('sha256')
+  account: createHash('sha256')
     .update(`${service.id} ${lastingSubjectOf(registry, caller)}`)
     .digest('hex')
     .slice(0, 32),
@@ -29,7 +28,7 @@ const keyOf = (registry: Registry, { caller, service }: Account): RuleKey => ({
 export const isPersonal = ({ record }: EntityView): boolean => (record.profile.callable?.login ?? 'shared') !== 'shared'
 
 export const isReplacedAt = (registry: Registry, account: Account, entity: EntityView): boolean =>
-  isPersonal(entity) && registry.rules.get(keyOf(registry, account))?.values.includes(entity.id) === false
+  isPersonal(entity) && registry.rules.get(accountOf(registry, account))?.instances.includes(entity.id) === false
 
 /** @param holders ids of instances; none after a disconnection. */
 export const noteHolder = async (
@@ -39,7 +38,7 @@ export const noteHolder = async (
   context: RequestContext,
 ): Promise<Failure | undefined> => {
   const plan = (): Result<RulePlan> =>
-    ok({ drafts: [{ ...keyOf(registry, account), isOn: true, values: holders }], deeds: [] })
+    ok({ drafts: [setRule({ ...accountOf(registry, account), instances: holders })], deeds: [] })
   const stored = await registry.rules.change(plan, context)
   if (stored.ok) return undefined
   // People can still connect beyond the limit, and then have no such rule.

@@ -2,6 +2,7 @@
  * Answers an editor in place of a server that would refuse its person. An editor gives up a server whose greeting fails, and
  * would need a restart after the login. It gets no session, so its later requests go to whichever watcher has the login by then.
  */
+import { decide, toolOrUse } from '@rollcall/access'
 import { type CatalogService, type Principal, type Registry, titleOf } from '@rollcall/core'
 import {
   errorTo,
@@ -15,7 +16,6 @@ import {
   responseTo,
   type Tool,
 } from '@rollcall/protocol'
-import { callDenial } from '../refusals.ts'
 import { instancesOf } from '../route-call.ts'
 import type { NodeFrame } from '../sending/frames.ts'
 import { toolsOf } from '../tool-id.ts'
@@ -59,7 +59,7 @@ const permittedTools = (registry: Registry, { caller, service }: Asked): readonl
   const tools = new Map<string, Tool>()
   for (const entity of instancesOf(registry, service))
     for (const [name, tool] of toolsOf(entity))
-      if (!tools.has(name) && callDenial(registry, caller, entity, name) === undefined) tools.set(name, tool)
+      if (!tools.has(name) && decide(registry, caller, entity, toolOrUse(name)).ok) tools.set(name, tool)
   return [...tools.values()]
 }
 

@@ -5,6 +5,7 @@
  * limited length, never in descriptions of tools.
  */
 
+import { decideByRules, hasDefinitions, isShown, isTextShown, textsOf, UNLIMITED } from '@rollcall/access'
 import { type EntityView, healthIn, routable, routableOrAll, type ServiceHealth, titleOf } from '@rollcall/core'
 import { isoTime, mapResult, safeUrl, statusJson, unknownNames, withoutEmpty } from '@rollcall/http'
 import type { CallState, FoundRoutes, RouteContext } from '@rollcall/module'
@@ -29,9 +30,6 @@ import {
   type Selector,
 } from '@rollcall/protocol'
 import { z } from 'zod'
-import { isShown, isTextShown } from '../refusals.ts'
-import { hasDefinitions, textsOf } from '../rules/definitions.ts'
-import { isFree, permitAt } from '../rules/verdict.ts'
 import { onceEach } from '../same-agents.ts'
 import { toolsOf } from '../tool-id.ts'
 import { type Asker, type OwnTool, ownTool, resultOf } from './own-tool.ts'
@@ -241,7 +239,8 @@ const get = async (asker: Asker, text: string): Promise<Result<object>> => {
   const { entity, origin } = found.value
   if (!shows(asker, entity)) return NO_AGENT
   // A card has all skills, and the node fetches it without anybody's approval.
-  const hasCard = !hasDefinitions(entity) || isFree(permitAt(context.registry, asker.caller, entity))
+  const hasCard =
+    !hasDefinitions(entity) || decideByRules(context.registry, asker.caller, entity, undefined) === UNLIMITED
   const fetched = hasCard ? await context.ports.cards.get(entity, request.callerAddress) : NO_AGENT
   const isTooLarge = fetched.ok && fetched.value.text.length > CARD_CHARS_MAX
   const card = fetched.ok && !isTooLarge ? parseJsonObject(fetched.value.text) : undefined

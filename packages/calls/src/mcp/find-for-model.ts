@@ -1,7 +1,7 @@
 /** `find_tools`: the search of the API, and the overview that only a model needs. */
+import type { Viewer } from '@rollcall/access'
 import { ANONYMOUS, type Principal } from '@rollcall/core'
 import { ok, type Result } from '@rollcall/protocol'
-import type { Viewer } from '../refusals.ts'
 import { FOUND_TOOLS_DEFAULT, type FoundTools, type ToolQuery, type Tools } from '../tools.ts'
 
 /** Programs read the member `tools` of every answer. Beside an overview, it is shortened if that brings the answer down to this size. */

@@ -1,8 +1,9 @@
 /** `POST /mcp`: tools with which language models find agents and call tools (Model Context Protocol over HTTP). */
 
 import { randomUUID } from 'node:crypto'
-import { ANONYMOUS, allows } from '@rollcall/core'
-import { bodyText, type Input, jsonAnswer, readDenial, scopeDenial } from '@rollcall/http'
+import type { Viewer } from '@rollcall/access'
+import { ANONYMOUS, allows, scopeDenial } from '@rollcall/core'
+import { bodyText, type Input, jsonAnswer, readDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   asOneLine,
@@ -20,7 +21,6 @@ import {
   traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Viewer } from '../refusals.ts'
 import type { Tools } from '../tools.ts'
 import { writeAnswer } from './write-answer.ts'
 

@@ -1,4 +1,5 @@
 /** `/mcp/TEAM/NAME`: the own address of a callable service, at which an editor speaks with the server itself (R12). */
+import { concealed, mayKnow, scopeRefusal, unlessRebound } from '@rollcall/access'
 import { bodyText, field, type Input, inPath, jsonAnswer, retryAfterSeconds } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
@@ -22,8 +23,6 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Calls } from '../calls.ts'
-import { callerDenial, concealed, mayKnow } from '../refusals.ts'
-import { unlessRebound } from '../rules/rebound.ts'
 import type { McpCall } from '../tools.ts'
 import { ClientAnswer } from './client-answer.ts'
 import { JsonRpcError, JsonRpcMessage, MCP_ROUTE, modelOf } from './routes.ts'
@@ -71,7 +70,7 @@ const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): P
   const { context, request, reply, params, body } = call
   const { principal: caller, callerAddress: address, id: requestId } = request
   // Only its status and its challenge make a client log in, or renew its token.
-  const denial = callerDenial(caller)
+  const denial = scopeRefusal(caller)
   if (denial !== undefined) return denial
   const message = body === undefined ? undefined : parseMcpMessage(body)
   const headers = carriedRequestHeaders(request.headers)

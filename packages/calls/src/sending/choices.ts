@@ -1,9 +1,9 @@
 /** Says which instances could take a request, and which of those allow its caller. */
-import { type CatalogService, type EntityView, type Registry, titleOf } from '@rollcall/core'
-import { calledTool, fail, Permit, type Result, type Tool } from '@rollcall/protocol'
+import { type Request, toolOrUse } from '@rollcall/access'
+import type { CatalogService, EntityView, Registry } from '@rollcall/core'
+import { calledTool, type Result, type Tool } from '@rollcall/protocol'
 import { asksForLogin } from '../logins/links.ts'
 import { inOrderFor, instancesOf } from '../route-call.ts'
-import { NOT_WHOLE, permitAt } from '../rules/verdict.ts'
 import { type Provider, providersOf, toolsOf } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 
@@ -15,6 +15,10 @@ export interface Choice {
 
 type Choices = Result<readonly Choice[]>
 
+/** A client expects "method not found" for what a service lacks, so at the own address the watcher asks about methods. */
+const requestOf = ({ session, message }: McpCall, tool: string | undefined): Request =>
+  session.kind === 'window' && tool === undefined ? { kind: 'method', name: message?.method ?? '' } : toolOrUse(tool)
+
 /** @param holder the instance that has the session or the task, if the request names one. */
 export const choicesFor = (
   registry: Registry,
@@ -23,19 +27,13 @@ export const choicesFor = (
   holder?: EntityView,
 ): Choices => {
   const name = calledTool(call.message)
+  const request = requestOf(call, name)
   const allowedOf = (choices: readonly Choice[]): Choices => {
     const able = choices.filter(({ entity }) => entity.id === (holder ?? entity).id)
-    return inOrderFor(registry, call.caller, { service, name }, able)
+    return inOrderFor(registry, call.caller, service, request, able)
   }
   const all = (): readonly Choice[] => instancesOf(registry, service).map((entity) => ({ entity }))
-  if (call.session.kind === 'client') return allowedOf(all())
-  if (name === undefined) {
-    const offering = all().filter(({ entity }) => entity.record.profile.callable?.resources)
-    if (offering.length === 0) return fail('forbidden', `the owner of ${titleOf(service)} offers only its tools`)
-    const allowed = allowedOf(offering)
-    const permit = allowed.ok && allowed.value[0] && permitAt(registry, call.caller, allowed.value[0].entity)
-    return permit instanceof Permit && !permit.isWhole ? NOT_WHOLE : allowed
-  }
+  if (call.session.kind === 'client' || name === undefined) return allowedOf(all())
   const providers = providersOf(registry, { service, name }, call)
   if (providers.ok) return allowedOf(withLoginHolders(registry, service, providers.value))
   const allowed = providers.code === 'tool_not_found' ? allowedOf(all()) : providers

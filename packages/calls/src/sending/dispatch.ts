@@ -1,13 +1,14 @@
 /** Sends one request, at most once. It goes to another instance only if the last one provably did not run it (R10). */
+
 import { Readable } from 'node:stream'
 import { type CatalogService, type Clock, type EntityView, healthIn, isRouted } from '@rollcall/core'
 import type { EntityId, Failure, Result } from '@rollcall/protocol'
 import { type JsonObject, ok, readCallAnswer } from '@rollcall/protocol'
 import { REPLACED } from '../logins/replaced.ts'
 import { tunnelOf } from '../offer.ts'
-import { offline } from '../refusals.ts'
 import { NOT_CONNECTED } from '../relay/calls/call.ts'
 import type { Relay, WatcherRequest } from '../relay/relay.ts'
+import { offline } from '../route-call.ts'
 import type { Choice } from './choices.ts'
 
 /** Time for a watcher that has just started, or lost its node, to open its tunnel. */

@@ -1,4 +1,5 @@
 /** Puts one MCP message into an envelope, sends that to an instance, and passes the frames of the answer on (R9). */
+import { decideByRules, NOT_APPROVED, UNLIMITED } from '@rollcall/access'
 import type { CatalogService, EntityView } from '@rollcall/core'
 import {
   type CallEnvelope,
@@ -11,16 +12,14 @@ import {
   isReadOnly,
   MAY_WRITE,
   ok,
-  Permit,
   type Result,
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
+import { callerFields } from '../logins/ended.ts'
 import { asksForLogin, withLoginLink } from '../logins/links.ts'
 import { isReplacedAt, REPLACED } from '../logins/replaced.ts'
 import { standIn } from '../logins/stand-in.ts'
-import { callerFields } from '../refusals.ts'
-import { isFree, NOT_APPROVED, permitAt } from '../rules/verdict.ts'
-import { cachedFingerprint } from '../tool-id.ts'
+import { cachedFingerprint, toolsOf } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
 import { type Dispatcher, whyNotRun } from './dispatch.ts'
@@ -107,21 +106,21 @@ export class CallSender {
 
   /** Returns what the caller may use at this instance, and in which session. */
   #termsAt({ entity, tool }: Choice, { caller, session }: McpCall): Pick<CallEnvelope, 'permit' | 'session'> | Failure {
-    const permit = permitAt(this.#host.registry, caller, entity)
-    if (!(permit instanceof Permit)) return permit
+    const permit = decideByRules(this.#host.registry, caller, entity, undefined)
+    if (!permit.ok) return permit
     if (session.kind === 'client')
       return {
-        permit: isFree(permit) ? undefined : permit.json,
+        permit: permit === UNLIMITED ? undefined : permit.forWatcher(() => toolsOf(entity).keys()),
         session: { ...session, id: session.id?.split('.')[1] },
       }
     if (session.onlyReads && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
     const definition = tool === undefined ? '' : cachedFingerprint(tool)
     // A window gets no list, so only the called definition matters. With a login, that may be one which only this caller sees.
-    const approved = asksForLogin(entity) ? (permit.json.approved ?? []) : [definition]
+    const approved = asksForLogin(entity) ? (permit.approved ?? []) : [definition]
     // The definition may come from another instance.
     if (tool !== undefined && permit.verdict(tool.name, () => definition) === 'not_approved') return NOT_APPROVED
     return {
-      permit: permit.needsApproval ? { approved } : undefined,
+      permit: permit.approved && { approved },
       session: { ...session, definition },
     }
   }

@@ -1,5 +1,5 @@
 /** The real calls of a node, above a registry that only holds the instances and the rules. The simulator tests the real one. */
-import { fail, ok } from '@rollcall/protocol'
+import { fail, ok, ruleOf } from '@rollcall/protocol'
 import { Calls } from '../../src/calls.ts'
 import { Connections } from '../../src/logins/connections.ts'
 import { tunnelOf } from '../../src/offer.ts'
@@ -13,10 +13,10 @@ export const serviceOf = (name) => ({ id: name, name, developerId: TEAM, develop
 /** @param rule `disabled` is a tool, or empty for the whole service. `only` is the one team that may call. */
 const storedAs = ({ disabled, only } = {}) =>
   [
-    disabled !== undefined && { kind: 'disable', item: disabled },
-    only && { kind: 'limit', item: 'allow' },
-    only && { kind: 'allow', item: `${only} *` },
-  ].flatMap((rule) => (rule ? { isOn: true, isOfAdmin: false, note: '', timeMs: 0, ...rule } : []))
+    disabled !== undefined && { kind: 'disable', tools: disabled || '*', reason: '' },
+    only && { kind: 'limit', list: 'allow' },
+    only && { kind: 'allow', caller: only, tools: '*' },
+  ].flatMap((rule) => (rule ? { isOfAdmin: false, timeMs: 0, ...rule } : []))
 
 export class Node {
   /** The rule of each service, as this node knows it. */
@@ -34,9 +34,11 @@ export class Node {
         size: 1,
         version: 0,
         of: ({ service }) => storedAs(this.#known.get(service)),
-        get: ({ item }) => world.accountRules.get(item),
+        all: () => [],
+        get: ({ account }) => world.accountRules.get(account),
         change: async (plan, { run }) => {
-          if (run === this.#run) for (const rule of plan().value.drafts) world.accountRules.set(rule.item, rule)
+          if (run === this.#run)
+            for (const rule of plan().value.drafts.map(ruleOf)) world.accountRules.set(rule.account, rule)
           return ok({})
         },
       },

@@ -215,7 +215,7 @@ test('a new skill of an agent waits, while its others go on', async () => {
 })
 
 test('the approvals of definitions and services that are gone do not pile up', async () => {
-  const approvedIn = (service) => a.registry.rules.of({ team: 'payments', service })[0].values.length
+  const approvedIn = (service) => a.registry.rules.of({ team: 'payments', service })[0]?.fingerprints.length ?? 0
   watcher.want(entries.filter(({ name }) => name !== 'gone'))
   await listed('gone', 0)
   assert.equal((await command('service remove gone', payments)).code, 0)
@@ -229,7 +229,7 @@ test('the approvals of definitions and services that are gone do not pile up', a
 
 test('the approvals of a name outlast a service with another id, also when another service is approved', async () => {
   const title = 'payments/former'
-  const approvedIn = () => a.registry.rules.of({ team: 'payments', service: 'former' })[0].values.length
+  const approvedIn = () => a.registry.rules.of({ team: 'payments', service: 'former' })[0]?.fingerprints.length ?? 0
   // What a service leaves that was approved before its team created it.
   const draft = { team: 'payments', service: 'former', kind: 'approved', isOfAdmin: true, item: '', isOn: true }
   const drafts = [{ ...draft, values: ['one'], note: `zns:service:${'0'.repeat(32)}` }]

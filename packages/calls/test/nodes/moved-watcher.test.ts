@@ -1,10 +1,7 @@
 /** Rules about a watcher whose file has moved. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nativeSigner } from '@rollcall/identity/node'
-import { lastingProofJson } from '@rollcall/protocol'
 import { targetOf } from '../../../watcher/src/index.ts'
-import { lastingIdOf } from '../../src/rules/lasting-id.ts'
 import { company, eventually } from './support/company.ts'
 
 const { cluster, a, payments, listed, server, watch } = await company()
@@ -40,14 +37,4 @@ test('Q4: a rule by name survives a move, and one with the id of the old place n
   await answers('stored', /passed/)
   assert.match(await command('service watchers payments/stored east --remove'), /no watcher, until/)
   assert.match(await command(`service watchers payments/fresh ${entity.id} --remove`), /no watcher, until/)
-})
-
-test('a lasting id counts only if its key and that of the watcher have signed each other', () => {
-  const [lasting, watcher, other] = [1, 2, 3].map((byte) => nativeSigner(new Uint8Array(32).fill(byte)))
-  const idWith = (watcherProof) =>
-    lastingIdOf({ vitals: { entity: () => ({ record: { publicKey: watcher.publicKey, profile: { watcherProof } } }) } })
-  const [proof, ofOther] = [lastingProofJson(lasting, watcher), lastingProofJson(lasting, other)]
-  assert.equal(idWith(proof), proof.entity_id)
-  for (const member of ['signature', 'countersignature'])
-    for (const value of [ofOther[member], '']) assert.equal(idWith({ ...proof, [member]: value }), undefined)
 })

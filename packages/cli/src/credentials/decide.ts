@@ -2,6 +2,7 @@
 
 import type { ConfirmationJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
+import type { JsonObject } from '@rollcall/protocol'
 import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
@@ -43,7 +44,7 @@ export const submitDecision = async (
   context: Context,
   options: DataOptions,
   decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
-): Promise<ConfirmationJson> => {
+): Promise<ConfirmationJson & JsonObject> => {
   await clusterKey(context, options)
   const signed = await withClusterKey(context, options, (config, { decide }) => decide(config, decision))
   try {

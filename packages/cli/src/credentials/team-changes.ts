@@ -90,7 +90,7 @@ const TOKENS_AT_ONCE = 50
 export const removeTeam = async (
   context: Context,
   options: DataOptions,
-  { developer_id: id, name }: ListedTeam,
+  { developer_id: id, name }: Pick<ListedTeam, 'developer_id' | 'name'>,
   tokens: readonly string[],
 ): Promise<ConfirmationJson> => {
   const revoke = (token: string): Promise<unknown> =>

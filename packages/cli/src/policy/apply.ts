@@ -9,7 +9,7 @@ import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type Application, prepare, spreadSoFar } from './carry-out.ts'
-import { planFor } from './plan.ts'
+import { planFor } from './compare.ts'
 import { readCluster, silentFullNodes } from './present.ts'
 import { readPolicyFile } from './read-file.ts'
 
@@ -58,7 +58,7 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
       })
     return drift.length === 0 ? EXIT.ok : EXIT.failed
   }
-  if (changes.length === 0 && !plan.signsSettings && !plan.changesRules)
+  if (plan.steps.length === 0)
     return reportRestriction(context, options, {
       json,
       quiet: [],

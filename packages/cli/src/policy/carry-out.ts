@@ -1,4 +1,6 @@
-/** Makes the changes of a plan. Each step leaves a valid cluster, and a repetition finds what is still missing. */
+/** Signs and sends the steps of a plan. Each step leaves a valid cluster, and a repetition finds what is still missing. */
+
+import { type PolicyPlan, type Step, wantedRulesOf } from '@rollcall/access'
 import type { ConfirmationJson, RulesAppliedJson } from '@rollcall/answers'
 import { formatPolicySettings } from '@rollcall/protocol'
 import { submitDecision } from '../credentials/decide.ts'
@@ -6,7 +8,6 @@ import { prepareTeam, removeTeam, tokensOfTeam } from '../credentials/team-chang
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
-import type { PolicyPlan } from './plan.ts'
 import type { PresentCluster } from './present.ts'
 import type { PolicyFile } from './read-file.ts'
 
@@ -30,8 +31,9 @@ const inGroups = async <T, R>(items: readonly T[], work: (item: T) => Promise<R>
 /** Finds what would stop the changes halfway. Returns the function that makes them, which says how far they have spread. */
 export const prepare = async (context: Context, application: Application): Promise<() => Promise<ConfirmationJson>> => {
   const { file, cluster, plan, options } = application
-  const { client, policy } = cluster
-  const teams = await inGroups(plan.newTeams, (name) => prepareTeam(context, name, options, cluster.teams))
+  const { client } = cluster
+  const newTeams = plan.steps.flatMap((step) => (step.kind === 'create_teams' ? step.names : []))
+  const teams = await inGroups(newTeams, (name) => prepareTeam(context, name, options, cluster.teams))
   const { registration } = file.settings
   const unlisted = teams.filter(
     ({ id }) => registration.policy === 'developers' && !registration.developers.includes(id),
@@ -43,36 +45,48 @@ export const prepare = async (context: Context, application: Application): Promi
         text: `add ${id} to registration.developers, or the team ${name} cannot register`,
       })),
     )
-  const signSettings = async (): Promise<void> => {
-    const content = { replaces: policy.applied.map(({ id }) => id), text: formatPolicySettings(file.settings) }
-    const decision = { kind: 'policy', subjects: [], policy: content, nowMs: context.nowMs() } as const
-    await context.change('applied the settings', submitDecision(context, options, decision))
+  let replaces = cluster.policy.applied.map(({ id }) => id)
+  /** Resolves with how far the rules have spread, if the step is about those. */
+  const take = async (step: Step): Promise<ConfirmationJson | undefined> => {
+    switch (step.kind) {
+      case 'approval':
+        return context.change(
+          `turned approval ${step.isRequired ? 'on' : 'off'}`,
+          client.requireApproval(step.isRequired),
+        )
+      case 'rules': {
+        const answer = await applyRules(context, application, step.mayWiden)
+        if (answer.held_back && step === plan.steps.findLast(({ kind }) => kind === 'rules')) throw changedMeanwhile()
+        return answer
+      }
+      case 'settings': {
+        const policy = { replaces, text: formatPolicySettings(step.settings) }
+        const decision = { kind: 'policy', subjects: [], policy, nowMs: context.nowMs() } as const
+        const answer = await context.change('applied the settings', submitDecision(context, options, decision))
+        replaces = [String(answer.decision_id)]
+        return undefined
+      }
+      case 'remove_team':
+        await removeTeam(context, options, step.team, await tokensOfTeam(context, options, step.team.developer_id))
+        return undefined
+      case 'create_teams':
+        await inGroups(teams, (team) => team.create())
+        return undefined
+    }
   }
-  const requireApproval = (isRequired: boolean): Promise<ConfirmationJson> =>
-    context.change(`turned approval ${isRequired ? 'on' : 'off'}`, client.requireApproval(isRequired))
   return async () => {
-    // What only restricts comes first. Settings that let new people in come last, so that they never meet the earlier rules.
-    if (plan.needsApproval === true) await requireApproval(true)
-    await applyRules(context, application, false)
-    if (plan.signsSettings && !plan.widensSettings) await signSettings()
-    for (const team of plan.removedTeams)
-      await removeTeam(context, options, team, await tokensOfTeam(context, options, team.developer_id))
-    const ofRules = await applyRules(
-      context,
-      application,
-      plan.differences.some(({ widens }) => widens),
-    )
-    if (ofRules.held_back) throw changedMeanwhile()
-    if (plan.widensSettings) await signSettings()
-    await inGroups(teams, (team) => team.create())
-    const last = plan.needsApproval === false ? await requireApproval(false) : ofRules
-    return bothOf(last, await client.read('/v1/cluster/policy'))
+    let ofRules: ConfirmationJson | undefined
+    for (const step of plan.steps) ofRules = (await take(step)) ?? ofRules
+    return bothOf(ofRules ?? (await spreadOfRules(cluster)), await client.read('/v1/cluster/policy'))
   }
 }
 
 /** For a cluster that needs no change. An earlier run may have reached too few nodes. */
-export const spreadSoFar = async ({ client, policy }: PresentCluster): Promise<ConfirmationJson> =>
-  bothOf(await client.applyRules({ teams: [], services: [] }), policy)
+export const spreadSoFar = async (cluster: PresentCluster): Promise<ConfirmationJson> =>
+  bothOf(await spreadOfRules(cluster), cluster.policy)
+
+const spreadOfRules = ({ client }: PresentCluster): Promise<ConfirmationJson> =>
+  client.applyRules({ teams: [], services: [] })
 
 const changedMeanwhile = (): CommandError =>
   new CommandError({
@@ -84,15 +98,14 @@ const changedMeanwhile = (): CommandError =>
 
 const applyRules = async (
   context: Context,
-  { cluster, plan }: Application,
+  { file, cluster, plan, options }: Application,
   mayWiden: boolean,
 ): Promise<RulesAppliedJson> => {
+  const wanted = wantedRulesOf(file, cluster.teams, options.prune === true)
   // Each request completes at least one service.
-  for (let left = plan.wantedRules.services.length + plan.differences.length; left >= 0; left--) {
-    const request = cluster.client.applyRules({ ...plan.wantedRules, may_widen: mayWiden })
-    const answer = await (plan.changesRules
-      ? context.change('changed rules', request, ({ differences }) => differences.length > 0)
-      : request)
+  for (let left = wanted.services.length + plan.differences.length; left >= 0; left--) {
+    const request = cluster.client.applyRules({ ...wanted, may_widen: mayWiden })
+    const answer = await context.change('changed rules', request, ({ differences }) => differences.length > 0)
     if (!answer.has_more) return answer
   }
   throw changedMeanwhile()

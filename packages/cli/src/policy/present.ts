@@ -1,18 +1,14 @@
 /** Reads what a cluster has now, with its key or as an admin. */
+import type { NamedSettings } from '@rollcall/access'
 import type { AdminRuleListJson, ClusterPolicyJson } from '@rollcall/answers'
 import { RollcallClient } from '@rollcall/client'
-import { type PolicySettings, parsePolicySettings } from '@rollcall/protocol'
+import { parsePolicySettings } from '@rollcall/protocol'
 import { adminToken } from '../credentials/admin-token.ts'
 import { clusterKey, isAtThisMachine } from '../credentials/cluster-key.ts'
 import { type ListedTeam, listTeams } from '../credentials/teams.ts'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-
-export interface NamedSettings {
-  readonly name: string
-  readonly settings: PolicySettings
-}
 
 export interface PresentCluster {
   readonly client: RollcallClient

@@ -1,17 +1,17 @@
 /** Reads the file of `rollcall cluster apply`. Each error names its line. */
+
+import type { WantedPolicy } from '@rollcall/access'
 import { readInputFile, readInputStream } from '@rollcall/identity/node'
 import { type FileProblem, fileProblem, parseTomlFile } from '@rollcall/node/config'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { lineOf } from './lines.ts'
-import { PolicyReader, type WantedPolicy } from './reader.ts'
+import { PolicyReader, SHOWN_MAX } from './reader.ts'
 
 export interface PolicyFile extends WantedPolicy {
   /** For faults that only the cluster can show. */
   errorFor(problems: readonly FileProblem[]): UsageError
 }
-
-const SHOWN_MAX = 10
 
 /** @param given a path, or `-` for standard input. @throws UsageError */
 export const readPolicyFile = async (context: Context, given: string): Promise<PolicyFile> => {

@@ -1,7 +1,11 @@
 /** Turns the tables of a policy file into settings, teams and rules. Names count in any case, apart from those of tools and claims. */
-import type { AdminRulesJson } from '@rollcall/answers'
+
+import type { WantedPolicy } from '@rollcall/access'
+import { oversizeIn } from '@rollcall/access'
+import type { AdminRulesJson, AssertedJson } from '@rollcall/answers'
 import { type FileProblem, readPolicySettings } from '@rollcall/node/config'
 import {
+  ALL_CALLERS,
   foldHandle,
   formatPolicySettings,
   handleProblem,
@@ -14,14 +18,6 @@ import {
   utf8,
 } from '@rollcall/protocol'
 
-export interface WantedPolicy {
-  readonly settings: PolicySettings
-  readonly teams: readonly string[]
-  readonly services: readonly AdminRulesJson[]
-  /** Undefined leaves it as it is. */
-  readonly needsApproval: boolean | undefined
-}
-
 /** A value, with the way to it as the file spells it. */
 interface Entry {
   readonly name: string
@@ -31,35 +27,37 @@ interface Entry {
 
 const OWN_SECTIONS = ['teams', 'services', 'approval']
 const SECTIONS = ['access', 'registration', 'log', ...OWN_SECTIONS]
-const ALL_CALLERS = 'callers'
 
 const lowered = (text: string): string => text.toLowerCase()
 const teamNamed = (text: string): string => foldHandle(text.trim().replace(/^@/, ''))
 const asWritten = (text: string): string => text
 const toolsNamed = (text: string): string => text.trim().replace(/^\*+$/, '*')
 
-const suggestion = (name: string, known: readonly string[]): string => {
+/** A hint takes time, so a file with thousands of faults gets hints only for those that are shown. */
+export const SHOWN_MAX = 10
+
+const suggestion = (name: string, known: Iterable<string>): string => {
   const near = nearestName(name.slice(0, 200), known)
   return near === undefined ? '' : ` (did you mean ${near}?)`
 }
 
 export class PolicyReader {
   readonly problems: FileProblem[] = []
-  #teams: readonly string[] = []
+  readonly #teams = new Set<string>()
 
   read(document: object): WantedPolicy {
     const sections = this.#entries({ name: 'the file', value: document, path: [] }, lowered)
     const section = (name: string): Entry | undefined => sections.find((one) => one.name === name)
-    this.#teams = this.#entries(section('teams'), teamNamed).map((team) => this.#team(team))
+    const asserted = this.#entries(section('teams'), teamNamed).flatMap((team) => this.#team(team))
     const { required } = this.#keys(section('approval'), ['required'])
     if (required && typeof required.value !== 'boolean')
       this.#refuse(required, 'invalid approval.required: expected true or false')
-    return {
-      settings: this.#settings(sections.filter(({ name }) => !OWN_SECTIONS.includes(name))),
-      teams: this.#teams,
-      services: this.#entries(section('services'), asWritten).map((service) => this.#service(service)),
-      needsApproval: required && required.value === true,
-    }
+    const settings = this.#settings(sections.filter(({ name }) => !OWN_SECTIONS.includes(name)))
+    const services = this.#entries(section('services'), asWritten).map((service) => this.#service(service))
+    const oversize = oversizeIn(services)
+    if (oversize !== undefined)
+      this.problems.push({ path: ['services', String(oversize.details?.service)], text: oversize.message })
+    return { settings, teams: [...this.#teams], services, asserted, needsApproval: required && required.value === true }
   }
 
   #settings(sections: readonly Entry[]): PolicySettings {
@@ -87,12 +85,21 @@ export class PolicyReader {
     return settings
   }
 
-  #team(team: Entry): string {
+  /** Returns the answers that the file asserts for a team. */
+  #team(team: Entry): readonly AssertedJson[] {
     const problem = handleProblem(team.name)
     if (problem !== undefined) this.#refuse(team, `invalid name of a team ${quoteText(team.name)}: ${problem}`)
-    for (const key of this.#entries(team, lowered))
-      this.#refuse(key, `a team has no key ${quoteText(key.name)}; its members come from tokens and access.grants`)
-    return team.name
+    this.#teams.add(team.name)
+    return this.#entries(team, lowered).flatMap((key) => {
+      if (key.name === 'can' || key.name === 'cannot')
+        return this.#texts(key).map((target) => ({ team: team.name, target: target.trim(), can: key.name === 'can' }))
+      const instead =
+        key.name === 'guard'
+          ? `write it under [services."${team.name}/*"]`
+          : 'its members come from tokens and access.grants'
+      this.#refuse(key, `a team has no key ${quoteText(key.name)}, only can and cannot; ${instead}`)
+      return []
+    })
   }
 
   #service(service: Entry): AdminRulesJson {
@@ -100,13 +107,14 @@ export class PolicyReader {
     if (owner === undefined)
       this.#refuse(service, `invalid service ${quoteText(service.name)}: expected [services."TEAM/NAME"]`)
     else this.#requireTeam(service, teamNamed(owner))
-    const { allow, watchers, disable } = this.#keys(service, ['allow', 'watchers', 'disable'])
+    const { allow, watchers, disable, guard } = this.#keys(service, ['allow', 'watchers', 'disable', 'guard'])
     return {
       service: service.name,
       ...(allow && { allow: this.#entries(allow, teamNamed).flatMap((team) => this.#allowed(team)) }),
       ...(watchers && {
         watchers: this.#texts(watchers).map((text) => ({ id: this.#watcher(watchers, text), name: '' })),
       }),
+      ...(guard && { guards: this.#texts(guard).map((id) => id.trim()) }),
       disable: disable ? this.#disabled(disable) : [],
     }
   }
@@ -137,8 +145,9 @@ export class PolicyReader {
   }
 
   #requireTeam(entry: Entry, name: string): void {
-    if (!this.#teams.includes(name))
-      this.#refuse(entry, `the file has no [teams.${name}]${suggestion(name, this.#teams)}`)
+    if (this.#teams.has(name)) return
+    const hint = this.problems.length < SHOWN_MAX ? suggestion(name, this.#teams) : ''
+    this.#refuse(entry, `the file has no [teams.${name}]${hint}`)
   }
 
   #texts(entry: Entry): readonly string[] {

@@ -44,7 +44,7 @@ const sectionBlocks = (section: string, table: object): readonly (readonly strin
 }
 
 const serviceBlocks = (
-  { service, allow, watchers, disable }: AdminRulesJson,
+  { service, allow, watchers, guards, disable }: AdminRulesJson,
   teams: ReadonlySet<string>,
 ): readonly (readonly string[])[] => {
   const head = `services.${quoted(service)}`
@@ -52,12 +52,13 @@ const serviceBlocks = (
   for (const { team, tools } of allow ?? [])
     if (teams.has(team) || team === 'callers') allowed.set(team, [...(allowed.get(team) ?? []), tools])
   return [
-    watchers
+    watchers || guards
       ? [
           `[${head}]`,
-          'watchers = [',
-          ...watchers.map(({ id, name }) => `  "${id}",${name && ` ${comment(name)}`}`),
-          ']',
+          ...(guards ? [pair(['guard', guards.length === 1 ? guards[0] : guards])] : []),
+          ...(watchers
+            ? ['watchers = [', ...watchers.map(({ id, name }) => `  "${id}",${name && ` ${comment(name)}`}`), ']']
+            : []),
         ]
       : [],
     allow ? [`[${head}.allow]`, ...Array.from(allowed, pair)] : [],

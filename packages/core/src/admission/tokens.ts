@@ -1,13 +1,5 @@
-import {
-  type Failure,
-  fail,
-  type Grant,
-  type RuleDraft,
-  type SignedDecision,
-  successorsSparedBy,
-  tokenIdOf,
-  tokenRevokedBy,
-} from '@rollcall/protocol'
+import type { Rule } from '@rollcall/protocol'
+import { type Failure, fail, type Grant, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
 
 export interface ClusterToken extends Grant {
   readonly id: string
@@ -50,11 +42,11 @@ export class ClusterTokens {
     this.#endSuccessors(id)
   }
 
-  applyRule(rule: RuleDraft): void {
-    const id = tokenRevokedBy(rule)
-    if (id === undefined) return
+  /** Takes each change, and not their merge, because no later change of a revocation brings its token back. */
+  applyRule(rule: Rule): void {
+    if (rule.kind !== 'revoked_token') return
+    const { tokenId: id, spared } = rule
     this.#revoked.add(id)
-    const spared = successorsSparedBy(rule)
     if (spared === undefined) return
     const known = new Set(spared)
     this.#spared.set(id, this.#spared.get(id)?.intersection(known) ?? known)

@@ -7,8 +7,8 @@ import {
   base16,
   type EntityRecord,
   type Entry,
-  foldText,
   isWatcher,
+  plainName,
   type ServiceId,
   sha256,
   slugOf,
@@ -25,9 +25,6 @@ const SLOT_DIGITS = 8
 const HASH_BYTES = 12
 const NOT_ASCII = /\P{ASCII}/u
 const NONE: readonly never[] = []
-
-/** Names that differ only in case, spaces or Unicode form are one name. */
-export const plainName = (name: string): string => foldText(name).replace(/\s+/g, ' ')
 
 /** FNV-1a, cut to a small integer, which needs no memory of its own. Names with one DNS label share it. */
 const slotOf = (name: string): number => {

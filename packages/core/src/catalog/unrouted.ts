@@ -2,15 +2,8 @@
  * The instances that an admin has taken out of routing, because their token was revoked (P4d). They count as inactive whatever
  * heartbeats they send, until a write that needs a valid token makes them somebody else's.
  */
-import {
-  type EntityId,
-  type EntityRecord,
-  type Entry,
-  fieldUpdateTimes,
-  type RuleKey,
-  recordIn,
-  unroutingBy,
-} from '@rollcall/protocol'
+import type { Rule } from '@rollcall/protocol'
+import { type EntityId, type EntityRecord, type Entry, fieldUpdateTimes, recordIn } from '@rollcall/protocol'
 import type { ManagedTeams } from '../admission/teams.ts'
 
 /** Returns when a watcher last wrote its proof into the record, as it does with each new token. */
@@ -29,11 +22,11 @@ export class Unrouted {
   }
 
   /** Returns the instance that the rule concerns, if any. */
-  applyRule(rule: RuleKey & { readonly timeMs: number }): EntityId | undefined {
-    const { id, writtenMs = 0 } = unroutingBy(rule) ?? {}
-    if (id !== undefined && writtenMs >= (this.#latest.get(id)?.writtenMs ?? 0))
-      this.#latest.set(id, { writtenMs, ruledMs: rule.timeMs })
-    return id
+  applyRule(rule: Rule, ruledMs: number): EntityId | undefined {
+    if (rule.kind !== 'unrouted') return undefined
+    const { instance, writtenMs } = rule
+    if (writtenMs >= (this.#latest.get(instance)?.writtenMs ?? 0)) this.#latest.set(instance, { writtenMs, ruledMs })
+    return instance
   }
 
   /** Returns undefined for an instance that is not out of routing. */

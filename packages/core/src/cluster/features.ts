@@ -1,4 +1,5 @@
 /** Keeps nodes of different versions from disagreeing about data (V5, V6). */
+import type { Rule } from '@rollcall/protocol'
 import {
   type Decision,
   type Failure,
@@ -7,8 +8,6 @@ import {
   fail,
   NEW_FEATURES,
   type NodeId,
-  type RuleKey,
-  unroutingBy,
 } from '@rollcall/protocol'
 import type { Notice } from '../engine/effects.ts'
 import type { StoreOp } from '../ports/store.ts'
@@ -29,8 +28,13 @@ export const useFeature = (
 
 export const featuresOfDecision = ({ policy }: Decision): readonly Feature[] => (policy ? ['policy'] : [])
 
+const FEATURES_OF_RULES: Partial<Record<Rule['kind'], readonly Feature[]>> = {
+  unrouted: ['unrouting'],
+  guard: ['guards'],
+}
+
 /** Apart from `rules`, which every rule needs. */
-export const featuresOfRule = (rule: RuleKey): readonly Feature[] => (unroutingBy(rule) ? ['unrouting'] : [])
+export const featuresOfRule = ({ kind }: Rule): readonly Feature[] => FEATURES_OF_RULES[kind] ?? []
 
 /** Returns the failure of the first write that needs one of these features, while a member may lack it. */
 export const featureProblem = (

@@ -10,7 +10,9 @@
  * 2. An entity becomes active only by a beat that it signed (I3).
  * 3. All changes of entries, including local ones, go through `merge` (M8).
  */
+
 import type { Delta, EntryDelta, NodeId, Status } from '@rollcall/protocol'
+import { ruleOf } from '@rollcall/protocol'
 import { rejectionOf } from '../admission/rejection.ts'
 import { forgetNode, queueRemovals } from '../admission/removal.ts'
 import { keepUntil, noteUse } from '../admission/unused.ts'
@@ -153,15 +155,16 @@ const addDecision = (context: StepContext, { decision, changes }: Input<'decisio
 }
 
 const addRules = (context: StepContext, { rules, changes }: Input<'rules'>): void => {
-  for (const rule of rules) {
-    const replaced = context.state.rules.add(rule)
+  for (const change of rules) {
+    const replaced = context.state.rules.add(change)
     if (replaced === undefined) continue
-    context.store.push(putRule(rule), ...replaced.map(delRule))
+    context.store.push(putRule(change), ...replaced.map(delRule))
+    const rule = ruleOf(change)
     context.state.decisions.tokens.applyRule(rule)
-    const unrouted = context.state.unrouted.applyRule(rule)
+    const unrouted = context.state.unrouted.applyRule(rule, change.timeMs)
     if (unrouted !== undefined && context.state.entities.has(unrouted)) context.touch(unrouted, 'revoked')
     for (const feature of ['rules', ...featuresOfRule(rule)] as const) useFeature(context, feature)
-    if (changes === undefined) context.copy(changeIn(rule), rule.timeMs)
+    if (changes === undefined) context.copy(changeIn(rule), change.timeMs)
     context.durable = true
   }
   // The records come first. By their times, a reader tells that a copy is of the same change.

@@ -5,25 +5,35 @@
 import {
   compareText,
   type EntityId,
+  type InForce,
+  inForceBy,
   isBookkeeping,
   RULE_LIMITS,
   type Rule,
   type RuleKey,
   type RuleKind,
+  type RuleName,
   type RuleScope,
   type SignedRule,
   STRICTER,
+  type StoredRule,
+  storedKeyOf,
 } from '@rollcall/protocol'
 import { ItemSet } from '../sync/item-set.ts'
 
 interface Slot {
   readonly changes: readonly SignedRule[]
-  readonly rule: Rule
+  readonly merged: StoredRule
+  /** Undefined if it was taken back. Bookkeeping is decoded at each look-up instead, because there is so much of it. */
+  readonly rule: InForce | undefined
 }
 
 /** Neither a team nor a kind has a slash. */
 const scopeKey = ({ team, service }: RuleScope): string => `${team}/${service}`
 const slotKey = ({ kind, isOfAdmin, item }: RuleKey): string => `${kind}/${Number(isOfAdmin)}/${item}`
+
+export const isSameRule = (one: RuleKey, other: RuleKey): boolean =>
+  scopeKey(one) === scopeKey(other) && slotKey(one) === slotKey(other)
 
 export class Rules {
   /** The changes in the order of a sync. */
@@ -45,7 +55,9 @@ export class Rules {
     if (held.some(({ id, replaces }) => id === change.id || replaces.includes(change.id))) return undefined
     const replaced = held.filter(({ id }) => change.replaces.includes(id))
     const changes = [change, ...held.filter((one) => !replaced.includes(one))]
-    groups.set(group, slots.set(slotKey(change), { changes, rule: strictestOf(change, changes) }))
+    const merged = strictestOf(change, changes)
+    const rule = isBookkeeping(change) ? undefined : inForceBy(merged)
+    groups.set(group, slots.set(slotKey(change), { changes, merged, rule }))
     for (const one of replaced) {
       this.items.remove(one)
       this.#byId.delete(one.id)
@@ -61,17 +73,29 @@ export class Rules {
     return replaced
   }
 
-  get(key: RuleKey): Rule | undefined {
-    return this.#slot(key)?.rule
+  /** Returns undefined unless the rule is in force. */
+  get<Name extends RuleName>(name: Name): InForce<Extract<Rule, Pick<Name, 'kind'>>> | undefined {
+    const slot = this.#slot(storedKeyOf(name))
+    return (slot && (slot.rule ?? inForceBy(slot.merged))) as InForce<Extract<Rule, Pick<Name, 'kind'>>> | undefined
   }
 
-  /** Also returns those that are off. */
-  of(scope: RuleScope): readonly Rule[] {
-    return Array.from(this.#scopes.get(scopeKey(scope))?.values() ?? [], ({ rule }) => rule)
+  /** Returns those that are in force. */
+  of(scope: RuleScope): readonly InForce[] {
+    return [...(this.#scopes.get(scopeKey(scope))?.values() ?? [])].flatMap(({ rule }) => rule ?? [])
   }
 
-  *all(): Generator<Rule> {
-    for (const slots of this.#scopes.values()) for (const { rule } of slots.values()) yield rule
+  *all(): Generator<InForce> {
+    for (const slots of this.#scopes.values()) for (const { rule } of slots.values()) if (rule) yield rule
+  }
+
+  /** Returns what the changes of a rule amount to, also if that has taken it back. */
+  merged(key: RuleKey): StoredRule | undefined {
+    return this.#slot(key)?.merged
+  }
+
+  /** Like `size`, it counts those that were taken back. */
+  countIn(scope: RuleScope): number {
+    return this.#scopes.get(scopeKey(scope))?.size ?? 0
   }
 
   countOf(team: string): number {
@@ -83,12 +107,15 @@ export class Rules {
     return this.#bookkeeping.get(kind)?.size ?? 0
   }
 
-  /** Returns the records that `count` new ones must replace to stay within their limit. */
-  oldestRecords(count: number): readonly Rule[] {
+  /** Returns the places of the records that `count` new ones must replace to stay within their limit. */
+  oldestRecords(count: number): readonly string[] {
     const surplus = this.countOfKind('record') + count - RULE_LIMITS.recordsMax
     if (surplus <= 0) return []
-    const records = Array.from(this.#bookkeeping.get('record')?.values() ?? [], ({ rule }) => rule)
-    return records.sort((one, other) => one.timeMs - other.timeMs).slice(0, surplus)
+    const records = Array.from(this.#bookkeeping.get('record')?.values() ?? [], ({ merged }) => merged)
+    return records
+      .sort((one, other) => one.timeMs - other.timeMs)
+      .slice(0, surplus)
+      .map(({ item }) => item)
   }
 
   /** Returns the changes that no other has replaced. */
@@ -118,7 +145,7 @@ export class Rules {
   }
 }
 
-const strictestOf = (first: SignedRule, changes: readonly SignedRule[]): Rule => {
+const strictestOf = (first: SignedRule, changes: readonly SignedRule[]): StoredRule => {
   if (changes.length === 1) return first
   const strict = changes.filter(({ kind, isOn }) => isOn === (STRICTER[kind] === 'on'))
   const [latest = first, ...others] = (strict.length > 0 ? strict : changes).toSorted(

@@ -2,6 +2,7 @@
  * Lets every full node log who has changed the control of the cluster (A3). A decision names its actor by its signature. A change of rules
  * comes with a rule of the kind `record`, which outlasts the rules that it is about.
  */
+import type { ChangeRecord } from '@rollcall/protocol'
 import {
   base16,
   commonSettings,
@@ -16,7 +17,6 @@ import {
   parsePolicySettings,
   policyChanges,
   type Rule,
-  type RuleDraft,
   recordIn,
   type SignedDecision,
   serviceIn,
@@ -30,17 +30,19 @@ import type { RegistryState } from './state.ts'
 /** Only the node that has accepted a decision knows the address of its sender. */
 export const KEY_HOLDER: Actor = { subject: CLUSTER_KEY_HOLDER.subject, note: '', address: '' }
 
-/** @param item that of the old record which this one replaces. */
-export const recordOf = (change: Change, item: string = base16(change.salt)): RuleDraft => {
+/** @param place that of the old record which this one replaces. */
+export const recordOf = (change: Change, place: string = base16(change.salt)): ChangeRecord => {
   const { salt, action, subject, team = '', name = '', detail = '', actor } = withinLimits(change)
-  const values = [base16(salt), action, subject, team, name, detail, actor.subject, actor.note, actor.address]
-  return { kind: 'record', team: '', service: '', isOfAdmin: false, item, isOn: true, values }
+  const texts = [base16(salt), action, subject, team, name, detail, actor.subject, actor.note, actor.address]
+  return { kind: 'record', place, texts }
 }
 
-/** Returns undefined for any other rule. A later release may append values. */
-export const changeIn = ({ kind, values }: Rule): Change | undefined => {
-  const [digits = '', action = '', subject = '', team = '', name, detail, who = '', note = '', address = ''] = values
-  const salt = kind === 'record' ? fromBase16(digits) : undefined
+/** Returns undefined for any other rule. A later release may append texts. */
+export const changeIn = (rule: Rule): Change | undefined => {
+  if (rule.kind !== 'record') return undefined
+  const [digits = '', action = '', subject = '', team = '', name, detail, who = '', note = '', address = ''] =
+    rule.texts
+  const salt = fromBase16(digits)
   if (salt?.length !== SALT_BYTES) return undefined
   return { salt, action, subject, team: parseDeveloperId(team), name, detail, actor: { subject: who, note, address } }
 }

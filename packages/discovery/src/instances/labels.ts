@@ -1,7 +1,8 @@
 /** Names and tags under which tools of other projects group entities. */
+
 import { hash } from 'node:crypto'
-import { type EntityView, plainName } from '@rollcall/core'
-import { type EntityId, foldText, slugOf } from '@rollcall/protocol'
+import type { EntityView } from '@rollcall/core'
+import { type EntityId, foldText, plainName, slugOf } from '@rollcall/protocol'
 
 const LABEL_CHARS_MAX = 63
 /** No display name yields two hyphens in a row, so none can take a label that has them. */

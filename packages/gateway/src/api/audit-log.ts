@@ -1,8 +1,8 @@
 /** `GET /v1/audit/log`: who changed what, from the audit chains of all nodes (A2). */
 
 import { AuditGapsSchema } from '@rollcall/answers'
-import { isOperator, type LoggedChange, type Principal, type Registry } from '@rollcall/core'
-import { FILTER_CHARS_MAX, field, inQuery, isoTime, pageLimit, scopeDenial, serviceFilter } from '@rollcall/http'
+import { isOperator, type LoggedChange, type Principal, type Registry, scopeDenial } from '@rollcall/core'
+import { FILTER_CHARS_MAX, field, inQuery, isoTime, pageLimit, serviceFilter } from '@rollcall/http'
 import type { CallsPort } from '@rollcall/module'
 import { base16, ok, tokenIdIn } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'

@@ -1,9 +1,11 @@
 /** Finds the instances that a token keeps registered, and takes those of a revoked one out of routing (P4d). */
+
+import { changerDenial } from '@rollcall/access'
 import { UnroutedSchema } from '@rollcall/answers'
 import type { ChangeList, Registry, RulePlan } from '@rollcall/core'
 import { field, inBody, mapResult } from '@rollcall/http'
-import { type CallsPort, changeRules, changerDenial } from '@rollcall/module'
-import { fail, ok, parseEntityId, TOKEN_ID_CHARS, TOKEN_SUBJECT, unroutingRule } from '@rollcall/protocol'
+import { type CallsPort, changeRules } from '@rollcall/module'
+import { fail, ok, parseEntityId, setRule, TOKEN_ID_CHARS, TOKEN_SUBJECT } from '@rollcall/protocol'
 import { type Route, route } from '../route.ts'
 
 export interface TokenInstances extends ChangeList {
@@ -61,7 +63,7 @@ const planFor = (tokenId: string, { changes }: ChangeList): RulePlan => {
   return {
     drafts: latest.flatMap(({ subject, changedAtMs }) => {
       const id = parseEntityId(subject)
-      return id === undefined ? [] : unroutingRule({ id, writtenMs: changedAtMs })
+      return id === undefined ? [] : setRule({ kind: 'unrouted', instance: id, writtenMs: changedAtMs })
     }),
     deeds: latest.map(({ subject, team, name }) => ({ action: 'unroute', subject, team, name, detail: tokenId })),
   }

@@ -1,4 +1,6 @@
 /** Lists the tokens of the cluster, and revokes them without the cluster key. Only a decision creates one. */
+
+import { changerDenial } from '@rollcall/access'
 import { RevokedSchema } from '@rollcall/answers'
 import {
   aboutToken,
@@ -10,8 +12,8 @@ import {
   revocationProblem,
 } from '@rollcall/core'
 import { field, inBody, isoTime } from '@rollcall/http'
-import { changeRules, changerDenial } from '@rollcall/module'
-import { ok, type Result, revocationRule, SCOPES, TOKEN_ID_CHARS, TOKEN_SUBJECT } from '@rollcall/protocol'
+import { changeRules } from '@rollcall/module'
+import { ok, type Result, SCOPES, setRule, TOKEN_ID_CHARS, TOKEN_SUBJECT } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { GatewayContext } from '../context.ts'
 import { type Route, route } from '../route.ts'
@@ -84,7 +86,8 @@ const revocationOf = (registry: Registry, caller: Principal, id: string): Result
   // The caller may be repeating a revocation that had not spread.
   if (tokens.isRevoked(id)) return ok({ drafts: [], deeds: [] })
   const deed = { action: 'revoke', subject, ...aboutToken(id, tokens.get(id)) }
-  return revocationProblem(tokens, id) ?? ok({ drafts: [revocationRule(id, tokens.successorsOf(id))], deeds: [deed] })
+  const revocation = setRule({ kind: 'revoked_token', tokenId: id, spared: tokens.successorsOf(id) })
+  return revocationProblem(tokens, id) ?? ok({ drafts: [revocation], deeds: [deed] })
 }
 
 const tokenJson = async (

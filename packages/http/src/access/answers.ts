@@ -1,5 +1,5 @@
 /** Fits the answer of a route to what its caller may read. */
-import { ANONYMOUS, type Principal } from '@rollcall/core'
+import { ANONYMOUS, type Principal, scopeDenial } from '@rollcall/core'
 import { ERRORS, type Failure, fail, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
@@ -10,7 +10,7 @@ import { challengeOf } from './challenge.ts'
 import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
 import { servicePathOf } from './login.ts'
-import { registrationDenial, scopeDenial } from './read-access.ts'
+import { registrationDenial } from './read-access.ts'
 
 /** Lets `rollcall status` name a program that has not got its token yet. Returns the failure. */
 export const noteRefusal = (

@@ -1,7 +1,7 @@
 /** Applies the access of a declared route to a request or to the upgrade of a socket. */
 
 import type { IncomingMessage } from 'node:http'
-import { allows, type Principal } from '@rollcall/core'
+import { allows, type Principal, scopeDenial } from '@rollcall/core'
 import { type Failure, fail, isSignedRequest } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
@@ -9,7 +9,6 @@ import { denialOf } from '../routing/access.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { bodyText } from '../server/body.ts'
 import { type Caller, senderAddress } from './caller.ts'
-import { scopeDenial } from './read-access.ts'
 import { urlTokenDenial } from './url-token.ts'
 
 export interface Arrival {

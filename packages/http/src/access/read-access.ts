@@ -1,7 +1,16 @@
 /** Decides who may read (P1). */
+
 import { BlockList, isIPv6 } from 'node:net'
-import { ANONYMOUS, allows, type Cluster, type EffectivePolicy, isPrivate, type Principal } from '@rollcall/core'
-import { type Failure, fail, parseIp, type Scope, type View } from '@rollcall/protocol'
+import {
+  ANONYMOUS,
+  allows,
+  type Cluster,
+  type EffectivePolicy,
+  isPrivate,
+  type Principal,
+  scopeDenial,
+} from '@rollcall/core'
+import { type Failure, fail, parseIp, type View } from '@rollcall/protocol'
 import { FORMATS } from '@rollcall/settings'
 
 type ReadLimit = EffectivePolicy['readLimits'][number]
@@ -63,19 +72,6 @@ const networksOf = (limit: ReadLimit): BlockList => {
 }
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4')
-
-/** Returns the failure for a principal that lacks a scope. `why` tells a caller without a token why it needs one. */
-export const scopeDenial = (principal: Principal, scope: Scope, why: string): Failure => {
-  if (principal.rejection !== undefined) return principal.rejection
-  if (principal === ANONYMOUS) {
-    const scopes = scope === 'search' ? scope : `search,${scope}`
-    const remedy = `An operator creates one with \`rollcall team token TEAM\`, or \`rollcall token mint --cluster --scope ${scopes}\``
-    const message = `missing token: expected Authorization: Bearer with the scope ${scope}; ${why}. ${remedy}`
-    return fail('unauthenticated', message, { scope })
-  }
-  const held = principal.scopes.join(', ') || 'none'
-  return fail('forbidden', `the token lacks the scope ${scope}; it has: ${held}`, { scope })
-}
 
 /** It names the setting, because the sender has signed the request and may not expect that it needs more. */
 export const registrationDenial = (principal: Principal): Failure => {

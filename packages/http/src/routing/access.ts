@@ -1,6 +1,5 @@
-import { ANONYMOUS, allows, type Principal, writesFor } from '@rollcall/core'
+import { ANONYMOUS, allows, type Principal, scopeDenial, writesFor } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
-import { scopeDenial } from '../access/read-access.ts'
 
 /** Each kind of access, with its security requirements in OpenAPI. The registry verifies signatures. */
 export const ACCESS = {

@@ -1,23 +1,20 @@
 /** Decides what becomes of the changes that a node holds and that the review never saw (C10c). */
-import { ClusterTokens, Rules } from '@rollcall/core'
+
+import { ClusterTokens, effectOf, Rules, restrictBy } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import {
   decisionCheck,
-  decodeRule,
   type Grant,
   isBookkeeping,
   type MemberSigner,
   mayCarryOver,
   type Rekey,
-  type Rule,
-  revocationRule,
+  type RevokedToken,
+  ruleOf,
   type SignedDecision,
   type SignedRule,
-  STRICTER,
-  signRule,
-  successorsSparedBy,
+  setRule,
   tokenIdOf,
-  tokenRevokedBy,
 } from '@rollcall/protocol'
 import { digitsOf, type Handover } from './handover-file.ts'
 import { decisionInWords, ruleInWords } from './words.ts'
@@ -56,14 +53,14 @@ export const carryOver = async ({ handover, old, handed, signer, nowMs }: CarryI
   const rules = new Rules()
   for (const rule of handed.rules) rules.add(rule)
   for (const change of signer === undefined ? [] : old.rules.filter(isUnseen)) {
-    const isCarried = rekey.carriesOver && signer !== undefined && restrict(rules, change, signer)
+    const isCarried = rekey.carriesOver && signer !== undefined && restrictBy(rules, change, signer)
     if (isBookkeeping(change)) continue
     // A list of approvals can lose one value and gain another, and is then named twice.
     if (isCarried) carried.push(ruleInWords(change))
-    if (effectOf(rules.get(change)) !== effectOf(change)) dropped.push(ruleInWords(change))
+    if (effectOf(rules.merged(change)) !== effectOf(change)) dropped.push(ruleInWords(change))
   }
   const revoke = (id: string): boolean =>
-    signer !== undefined && restrict(rules, { ...revocationRule(id, undefined), timeMs: nowMs }, signer)
+    signer !== undefined && restrictBy(rules, { ...setRule(revocationOf(id)), timeMs: nowMs }, signer)
   for (const id of unseen.flatMap(({ grant }) => (grant ? tokensEndedBy(grant, rekey, nowMs) : [])))
     if (revoke(id) && unseen.some(({ grant }) => grant?.replaces?.id === id))
       carried.push(`the end of the replaced token ${id}`)
@@ -71,6 +68,8 @@ export const carryOver = async ({ handover, old, handed, signer, nowMs }: CarryI
     if (revoke(id)) carried.push(`the end of the token ${id}, whose predecessor was revoked`)
   return { decisions, rules: rules.changes(), carried, dropped }
 }
+
+const revocationOf = (tokenId: string): RevokedToken => ({ kind: 'revoked_token', tokenId, spared: undefined })
 
 /** Watchers delete the accounts of a dropped token only if it is revoked. The end of an overlap is a restriction. */
 const tokensEndedBy = ({ sha256, replaces }: Grant, { carriesOver }: Rekey, nowMs: number): readonly string[] => [
@@ -88,40 +87,20 @@ const endedSuccessors = (old: Holdings, handed: Holdings, unseen: readonly Signe
   const kept = handed.decisions.flatMap(({ grant }) =>
     grant?.replaces ? { id: tokenIdOf(grant.sha256), firstId: grant.replaces.firstId } : [],
   )
+  const revocations = unseen.map(ruleOf).filter((rule) => rule.kind === 'revoked_token')
   const strangers = kept.filter(({ id }) => tokens.get(id) === undefined)
   // A token without a successor was the last of its line here, so whatever this node does not know of that line came after it.
-  const endedLines = unseen.flatMap((rule) => {
-    const id = successorsSparedBy(rule)?.length === 0 ? tokenRevokedBy(rule) : undefined
-    return id === undefined ? [] : (tokens.get(id)?.replaces?.firstId ?? id)
-  })
+  const endedLines = revocations.flatMap(({ tokenId, spared }) =>
+    spared?.length === 0 ? (tokens.get(tokenId)?.replaces?.firstId ?? tokenId) : [],
+  )
   for (const decision of handed.decisions) if (decision.grant !== undefined) tokens.apply(decision)
-  for (const rule of unseen) tokens.applyRule(rule)
-  for (const { id, firstId } of strangers)
-    if (endedLines.includes(firstId)) tokens.applyRule(revocationRule(id, undefined))
-  const named = new Set(unseen.map(tokenRevokedBy))
+  for (const rule of revocations) tokens.applyRule(rule)
+  for (const { id, firstId } of strangers) if (endedLines.includes(firstId)) tokens.applyRule(revocationOf(id))
+  const named = new Set(revocations.map(({ tokenId }) => tokenId))
   return kept.flatMap(({ id }) => (tokens.isRevoked(id) && !named.has(id) ? id : []))
 }
 
 const isSignedBy = async (key: Uint8Array | undefined, decision: SignedDecision): Promise<boolean> => {
   const [message] = key === undefined ? [] : decisionCheck(key, decision).messages
   return key !== undefined && message !== undefined && new NativeVerifier().verify(key, message, decision.signature)
-}
-
-/** A rule that is off equals none. */
-const effectOf = (rule: Rule | undefined): string =>
-  rule?.isOn ? JSON.stringify([rule.values.toSorted(), rule.kind === 'logout' && rule.timeMs]) : ''
-
-/**
- * Signs the change again, as one that did not see that of the handover. Only the stricter part of the two then counts (Q2).
- * Returns false if it would restrict nothing.
- */
-const restrict = (rules: Rules, change: Rule, signer: MemberSigner): boolean => {
-  const [before, { ids }] = [rules.get(change), rules.predecessors(change)]
-  const again = decodeRule(signRule(signer, change, isBookkeeping(change) ? ids : []))
-  if (!again.ok || (before === undefined && STRICTER[change.kind] === 'off')) return false
-  const trial = new Rules()
-  for (const one of [...ids.flatMap((id) => rules.change(id) ?? []), again.value]) trial.add(one)
-  if (effectOf(trial.get(change)) === effectOf(before)) return false
-  rules.add(again.value)
-  return true
 }

@@ -1,4 +1,5 @@
 /** Decides what a new cluster key keeps, from what one node holds and what the operator has chosen (C10a). */
+
 import { type ClusterToken, Decisions, hasExpired, Policies, Rules } from '@rollcall/core'
 import {
   decodeDecision,
@@ -11,11 +12,12 @@ import {
   parseNodeId,
   policyChanges,
   type Result,
-  type Rule,
+  ruleOf,
   type SignedDecision,
   type SignedRule,
+  type StoredRule,
+  setsRule,
   TOKEN_ID_CHARS,
-  tokenRevokedBy,
 } from '@rollcall/protocol'
 import type { AdminToken } from '../admin-tokens.ts'
 import { digitsOf } from './handover-file.ts'
@@ -78,7 +80,7 @@ export interface Review {
     readonly tokens: readonly ClusterToken[]
     /** Those about teams, bans, removals, revocations and the policy. */
     readonly decisions: readonly SignedDecision[]
-    readonly rules: readonly Rule[]
+    readonly rules: readonly StoredRule[]
   }
 }
 
@@ -95,7 +97,7 @@ export const reviewOf = (control: ControlJson, { without, keep }: Choices, nowMs
   const decisions = new Decisions()
   for (const text of control.decisions) decisions.add(readable(decodeDecision(bytesOf(text))))
   const rules = control.rules.map((text) => readable(decodeRule(bytesOf(text))))
-  for (const rule of rules) decisions.tokens.applyRule(rule)
+  for (const rule of rules) decisions.tokens.applyRule(ruleOf(rule))
   const sheet = new Sheet(control, without)
   const kept = {
     nodes: keptNodes(sheet, control, keep),
@@ -199,12 +201,12 @@ const keptRules = (
   { nodes }: ControlJson,
   changes: readonly SignedRule[],
   decisions: Decisions,
-): readonly Rule[] => {
+): readonly StoredRule[] => {
   const rules = new Rules()
   for (const change of changes) {
-    const tokenId = tokenRevokedBy(change)
-    if (tokenId !== undefined && !isRecent(decisions, tokenId)) continue
-    if (tokenId === undefined && change.isOn && !isBookkeeping(change)) {
+    const rule = ruleOf(change)
+    if (rule.kind === 'revoked_token' && !isRecent(decisions, rule.tokenId)) continue
+    if (rule.kind !== 'revoked_token' && setsRule(change) && !isBookkeeping(change)) {
       const { origin } = readable(openEnvelope(change.bytes))
       const signer = nodes.find(({ id }) => id === origin)?.name ?? 'a former node or key'
       const text = `${ruleInWords(change)}, signed by ${signer}`
@@ -212,5 +214,5 @@ const keptRules = (
     }
     rules.add(change)
   }
-  return [...new Set(rules.changes().flatMap((change) => rules.get(change) ?? []))]
+  return [...new Set(rules.changes().flatMap((change) => rules.merged(change) ?? []))]
 }

@@ -1,5 +1,5 @@
 /** Says in a few words what a decision or a rule does, for the review and for the log of a node. */
-import { type Decision, type Rule, tokenIdOf, tokenRevokedBy, unroutingBy } from '@rollcall/protocol'
+import { type Decision, identityOf, type Rule, type RuleDraft, ruleOf, setsRule, tokenIdOf } from '@rollcall/protocol'
 
 const SUBJECTS_SHOWN = 3
 const NOUNS: Readonly<Record<string, string>> = { remove: 'removal', ban: 'ban', unban: 'end of the ban' }
@@ -14,13 +14,18 @@ export const decisionInWords = ({ kind, subjects, grant, tokenId, team }: Decisi
   return `the ${NOUNS[kind]} of ${subjects.slice(0, SUBJECTS_SHOWN).join(', ')}${more}`
 }
 
-export const ruleInWords = (rule: Rule): string => {
-  const { kind, team, service, item, isOn, values } = rule
-  const tokenId = tokenRevokedBy(rule)
-  if (tokenId !== undefined) return `the revocation of the token ${tokenId}`
-  const unrouted = unroutingBy(rule)
-  if (unrouted !== undefined) return `the end of routing to the instance ${unrouted.id}`
-  const scope = team === '' ? '' : `${team}/${service || '*'}`
-  const count = kind === 'approved' ? `(${values.length} definitions)` : ''
-  return [isOn ? 'the rule' : 'the end of the rule', kind, scope, item, count].filter(Boolean).join(' ')
+export const ruleInWords = (change: RuleDraft): string => {
+  const rule = ruleOf(change)
+  if (rule.kind === 'revoked_token') return `the revocation of the token ${rule.tokenId}`
+  if (rule.kind === 'unrouted') return `the end of routing to the instance ${rule.instance}`
+  const scope = change.team === '' ? '' : `${change.team}/${change.service || '*'}`
+  return [setsRule(change) ? 'the rule' : 'the end of the rule', change.kind, scope, subjectOf(rule)]
+    .filter(Boolean)
+    .join(' ')
+}
+
+const subjectOf = (rule: Rule): string => {
+  if (rule.kind === 'approved') return `(${rule.fingerprints.length} definitions)`
+  if (rule.kind === 'ended_logins') return rule.subject
+  return 'isOfAdmin' in rule ? identityOf(rule) : ''
 }

@@ -7,7 +7,7 @@ const full = (who: string, max: number): Failure =>
 
 export const excessOf = ({ rules }: RegistryState, drafts: readonly RuleDraft[]): Failure | undefined => {
   const { rulesMax, reserve, ofTeamMax, ofServiceMax, accountsMax } = RULE_LIMITS
-  const added = drafts.filter((draft) => rules.get(draft) === undefined)
+  const added = drafts.filter((draft) => rules.merged(draft) === undefined)
   if (added.length === 0) return undefined
   if (added.some(({ kind }) => kind === 'account'))
     return rules.countOfKind('account') < accountsMax ? undefined : full('the accounts of callers', accountsMax)
@@ -24,7 +24,7 @@ export const excessOf = ({ rules }: RegistryState, drafts: readonly RuleDraft[])
     const title = `${draft.team}/${draft.service}`
     if (countUp(draft.team, () => rules.countOf(draft.team)) > ofTeamMax)
       return full(`the team ${draft.team}`, ofTeamMax)
-    if (countUp(title, () => rules.of(draft).length) > ofServiceMax) return full(`the service ${title}`, ofServiceMax)
+    if (countUp(title, () => rules.countIn(draft)) > ofServiceMax) return full(`the service ${title}`, ofServiceMax)
   }
   return undefined
 }

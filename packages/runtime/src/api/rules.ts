@@ -1,4 +1,5 @@
 /** Signs and stores the changes of rules that this node accepts. */
+
 import {
   type Clock,
   featureProblem,
@@ -19,8 +20,9 @@ import {
   ok,
   type Result,
   type RuleDraft,
-  revocationRule,
+  ruleOf,
   type SignedRule,
+  setRule,
   signRule,
 } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
@@ -58,7 +60,7 @@ export class RuleService implements RuleBook {
   constructor(init: RuleServiceInit) {
     const { rules } = init.state
     this.#init = init
-    this.get = (key) => rules.get(key)
+    this.get = (name) => rules.get(name)
     this.of = (scope) => rules.of(scope)
     this.all = () => rules.all()
     this.#notified = this.version
@@ -106,7 +108,8 @@ export class RuleService implements RuleBook {
    */
   endUnknownSuccessors(tokenId: string): void {
     const { state, loop, sync } = this.#init
-    const rule = this.#sign(revocationRule(tokenId, state.decisions.tokens.successorsOf(tokenId)), 0)
+    const spared = state.decisions.tokens.successorsOf(tokenId)
+    const rule = this.#sign(setRule({ kind: 'revoked_token', tokenId, spared }), 0)
     if (rule.ok && !state.isEdge() && loop.submit({ type: 'rules', rules: [rule.value], changes: [] }))
       void loop.settled('clients').then(() => sync.spread())
   }
@@ -118,13 +121,13 @@ export class RuleService implements RuleBook {
     if (!planned.ok) return planned
     const { drafts, deeds } = planned.value
     if (drafts.length === 0) return ok(undefined)
-    const problem = featureProblem(state, drafts.flatMap(featuresOfRule)) ?? this.excessOf(drafts)
+    const problem = featureProblem(state, drafts.map(ruleOf).flatMap(featuresOfRule)) ?? this.excessOf(drafts)
     if (problem !== undefined) return problem
     const rules: SignedRule[] = []
     const changes = deeds.flatMap((deed) => changeOf(deed, context, random) ?? [])
     const shared = changes.slice(0, SHARED_RECORDS_MAX)
     const oldest = state.rules.oldestRecords(shared.length)
-    const records = shared.map((change, at) => recordOf(change, oldest[at]?.item))
+    const records = shared.map((change, at) => setRule(recordOf(change, oldest[at])))
     // A peer that has fetched a change then also has its record.
     for (const draft of [...records, ...drafts]) {
       const signed = this.#sign(draft, rules.at(-1)?.timeMs ?? 0)
@@ -140,7 +143,7 @@ export class RuleService implements RuleBook {
     const { state, clock, signer } = this.#init
     const { ids, latestMs } = state.rules.predecessors(draft)
     const timeMs = Math.max(Math.floor(clock.wallMs()), latestMs + 1, beforeMs + 1)
-    return decodeRule(signRule(signer, { values: [], note: '', ...draft, timeMs }, ids))
+    return decodeRule(signRule(signer, { ...draft, timeMs }, ids))
   }
 
   excessOf(drafts: readonly RuleDraft[]): Failure | undefined {

@@ -1,4 +1,5 @@
 /** Decides which service a name means (H7). */
+
 import {
   allOf,
   beatOfUse,
@@ -7,7 +8,6 @@ import {
   handleKey,
   isSuspect,
   type Namesakes,
-  plainName,
   type RegistryState,
 } from '@rollcall/core'
 import {
@@ -16,6 +16,7 @@ import {
   parseDeveloperId,
   parseFqan,
   parseServiceId,
+  plainName,
   type ServiceRecord,
   serviceIn,
   slugOf,

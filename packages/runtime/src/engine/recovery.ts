@@ -1,4 +1,5 @@
 /** Restores the state of a node from its store (S4, S5). */
+
 import {
   type Clock,
   type CoreSettings,
@@ -32,6 +33,7 @@ import {
   parseNodeId,
   type Result,
   recordIn,
+  ruleOf,
   utf8,
 } from '@rollcall/protocol'
 import { BoundedEntries } from './bounded-entries.ts'
@@ -73,11 +75,12 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
     if (decision !== undefined) state.decisions.add(decision)
   }
   for await (const [, value] of init.store.scan('rule')) {
-    const rule = okOrLogged(decodeRule(value), init.log)
-    if (rule === undefined) continue
-    state.rules.add(rule)
+    const change = okOrLogged(decodeRule(value), init.log)
+    if (change === undefined) continue
+    state.rules.add(change)
+    const rule = ruleOf(change)
     state.decisions.tokens.applyRule(rule)
-    const unrouted = state.unrouted.applyRule(rule)
+    const unrouted = state.unrouted.applyRule(rule, change.timeMs)
     const entity = unrouted && state.entities.get(unrouted)
     if (entity !== undefined) state.show(entity)
   }

@@ -1,4 +1,5 @@
 /** Holds the messages at the own address of a service to what its owner offers (R12). All else passes as it was written. */
+import { methodRefusal, type Permit } from '@rollcall/access/offer'
 import {
   type Callable,
   changedMessage,
@@ -12,7 +13,6 @@ import {
   membersIn,
   objectAt,
   objectText,
-  type Permit,
   RPC_CODE,
   textAt,
   withStrings,
@@ -24,12 +24,6 @@ import { withoutOwnersSecrets } from '../owners-secrets.ts'
 import type { ServedTarget } from '../types.ts'
 import { permittedResult, tellsOfServer } from './permitted.ts'
 
-/** What a client needs to call tools. `tasks/list` is missing, because it can show the tasks of other callers. */
-const FOR_TOOLS: ReadonlySet<string> = new Set([
-  ...['initialize', 'server/discover', 'ping', 'logging/setLevel', 'subscriptions/listen', 'tools/list', 'tools/call'],
-  ...['get', 'result', 'update', 'cancel'].map((step) => `tasks/${step}`),
-  ...['initialized', 'cancelled', 'progress', 'tasks/status'].map((what) => `notifications/${what}`),
-])
 const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'list']]
 /** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
 const SECRET_CHARS_MIN = 8
@@ -45,7 +39,7 @@ export type Offer = ServedTarget & {
 const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
 
 /** Returns why a method is not offered. */
-export const methodRefusal = (message: McpMessage, hasSession: boolean, offer: Offer): string | undefined => {
+export const whyNotOffered = (message: McpMessage, hasSession: boolean, offer: Offer): string | undefined => {
   const { method, params, text } = message
   if (method === undefined) return undefined
   if (method === 'tasks/list' && (!hasSession || offer.isShared === true))
@@ -53,11 +47,9 @@ export const methodRefusal = (message: McpMessage, hasSession: boolean, offer: O
   const answers = params.inputResponses === undefined ? [] : membersIn(textAt(text, 'params', 'inputResponses'))
   if (method === 'notifications/roots/list_changed' || answers.some(([, answer]) => hasRoots(answer)))
     if (!takesRoots(offer)) return 'the owner of this service does not take roots'
-  if (FOR_TOOLS.has(method) || method === 'notifications/roots/list_changed') return undefined
   // A lenient server could run a tool that nobody has checked.
-  if (looseName(method).replace(/[^A-Z]/g, '') === 'TOOLSCALL') return 'expected tools/call'
-  if (offer.permit?.isWhole === false) return 'only callers who may use the whole service get more than its tools'
-  return offer.callable.resources === true ? undefined : 'the owner of this service offers only its tools'
+  if (method !== 'tools/call' && looseName(method).replace(/[^A-Z]/g, '') === 'TOOLSCALL') return 'expected tools/call'
+  return methodRefusal(offer.callable, offer.permit, method)?.message
 }
 
 const hasResources = ({ callable, permit }: Offer): boolean => callable.resources === true && permit?.isWhole !== false

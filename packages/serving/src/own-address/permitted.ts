@@ -1,4 +1,5 @@
 /** Takes out of the answers of a server what the rules do not show to this caller (Q4, Q5). */
+import { Permit } from '@rollcall/access/offer'
 import {
   cutText,
   isJsonObject,
@@ -9,7 +10,6 @@ import {
   MCP_META,
   meaningOfTool,
   objectAt,
-  Permit,
   type PermitJson,
   type Tool,
   textAt,
@@ -51,7 +51,8 @@ export const permittedResult = (
   }
   // The list differs between callers, and changes with each rule.
   const cache = result.cacheScope === undefined ? {} : { cacheScope: 'private', ttlMs: 0 }
-  if (permit.needsApproval) return JSON.stringify({ ...approvedPart(result, permit, secrets, passes), ...cache })
+  if (permit.approved !== undefined)
+    return JSON.stringify({ ...approvedPart(result, permit, secrets, passes), ...cache })
   const { tools: all } = result
   if (!Array.isArray(all)) return text
   const tools = itemsIn(textAt(text, 'tools')).filter((_, at) => passes(objectAt(all[at])))

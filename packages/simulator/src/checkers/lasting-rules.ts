@@ -1,5 +1,6 @@
+import { setsRule, storedKeyOf } from '@rollcall/protocol'
 import type { SimNode } from '../node/sim-node.ts'
-import { RULE_KEYS, type RuleChange } from '../workload/rule-workload.ts'
+import { DISABLES, type RuleChange } from '../workload/rule-workload.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
@@ -20,18 +21,18 @@ class LastingRules implements Checker {
 
   settled(): void {
     const { nodes, ruleChanges, tally } = this.#world
-    for (const key of RULE_KEYS) {
-      const held = nodes.map(({ runtime }) => runtime?.registry.rules.get(key))
-      if (new Set(held.map((rule) => rule?.note)).size > 1)
-        this.#world.fail(this.name, `the nodes differ in ${key.item}: changes ${held.map((rule) => rule?.note)}`)
-      const changes = ruleChanges.filter((change) => change.key === key)
+    for (const rule of DISABLES) {
+      const held = nodes.map(({ runtime }) => runtime?.inside.state.rules.merged(storedKeyOf(rule)))
+      if (new Set(held.map((one) => one?.note)).size > 1)
+        this.#world.fail(this.name, `the nodes differ in ${rule.tools}: changes ${held.map((one) => one?.note)}`)
+      const changes = ruleChanges.filter((change) => change.rule === rule)
       const last = changes.filter((change) => !changes.some(({ seen }) => seen.has(change)))
-      const disable = last.find((change) => change.isOn && change.isAcknowledged && !this.#exempt.has(change))
-      if (disable !== undefined && last.some(({ isOn }) => !isOn)) tally.action('rule_contested')
-      if (disable !== undefined && held[0]?.isOn !== true)
+      const disable = last.find((change) => change.disables && change.isAcknowledged && !this.#exempt.has(change))
+      if (disable !== undefined && last.some(({ disables }) => !disables)) tally.action('rule_contested')
+      if (disable !== undefined && !(held[0] && setsRule(held[0])))
         this.#world.fail(
           this.name,
-          `change ${ruleChanges.indexOf(disable)} has disabled ${key.item}, and was undone unseen`,
+          `change ${ruleChanges.indexOf(disable)} has disabled ${rule.tools}, and was undone unseen`,
         )
     }
   }

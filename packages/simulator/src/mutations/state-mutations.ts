@@ -1,5 +1,6 @@
 /** Bugs inside a node: replaced methods of its state. */
 
+import { isSameRule } from '@rollcall/core'
 import { makeRecord, operationsOf } from '@rollcall/protocol'
 import { NO_FAULTS } from '../faults.ts'
 import { CONTESTED_RULES } from '../workload/rule-workload.ts'
@@ -191,8 +192,8 @@ export const latestRuleWins: Mutation = {
   seed: '1',
   plan: CONTESTED_RULES,
   inside: ({ state: { rules } }) => {
-    rules.get = ({ item }) =>
-      [...rules.items.range({ lower: undefined, upper: undefined })].findLast((one) => one.item === item)
+    rules.merged = (key) =>
+      [...rules.items.range({ lower: undefined, upper: undefined })].findLast((one) => isSameRule(one, key))
   },
 }
 

@@ -1,6 +1,7 @@
 /** Random changes of a few rules at random nodes, so that both sides of a partition often change the same one. */
+
 import type { RulePlan } from '@rollcall/core'
-import { ok, type Result, type RuleKey } from '@rollcall/protocol'
+import { type Disable, endRule, ok, type Result, ruleOf, setRule } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { NO_FAULTS } from '../faults.ts'
 import { LOST, type SimNode } from '../node/sim-node.ts'
@@ -9,20 +10,23 @@ import { pick, waitMs } from '../random.ts'
 import type { World } from '../world.ts'
 
 export interface RuleChange {
-  readonly key: RuleKey
-  readonly isOn: boolean
+  readonly rule: Disable
+  /** Otherwise it enables. */
+  readonly disables: boolean
   readonly node: SimNode
   /** The earlier changes of this rule that its node knew, directly or through a later one. */
   readonly seen: ReadonlySet<RuleChange>
   isAcknowledged: boolean
 }
 
-export const RULE_KEYS: readonly RuleKey[] = ['delete', 'refund'].map((item) => ({
+export const DISABLES: readonly Disable[] = ['delete', 'refund'].map((tools) => ({
   kind: 'disable',
   team: 'payments',
   service: 'ledger',
   isOfAdmin: true,
-  item,
+  tools,
+  reason: '',
+  isOfFile: false,
 }))
 
 /** A history that mostly ends while a node is cut off, so that the last changes have not seen each other. */
@@ -58,22 +62,27 @@ export class RuleWorkload {
   async #act(): Promise<void> {
     if (this.#isFinished) return
     const { nodes, ruleChanges, tally, trace } = this.#world
-    const [node, key, isOn] = [pick(this.#random, nodes), pick(this.#random, RULE_KEYS), this.#random.next() < 0.4]
+    const node = pick(this.#random, nodes)
+    const rule = pick(this.#random, DISABLES)
+    const disables = this.#random.next() < 0.4
     const made: { change?: RuleChange } = {}
     // The note of a change is its number, by which a later one tells what it has seen.
     const plan = (): Result<RulePlan> => {
-      const held = [...(node.runtime?.inside.state.rules.items.range({ lower: undefined, upper: undefined }) ?? [])]
-      const known = held.flatMap(({ item, note }) => (item === key.item && ruleChanges[Number(note)]) || [])
+      const held = (node.runtime?.inside.state.rules.changes() ?? []).map(ruleOf)
+      const known = held.flatMap(
+        (one) => (one.kind === 'disable' && one.tools === rule.tools && ruleChanges[Number(one.reason)]) || [],
+      )
       const seen = new Set(known.flatMap((one) => [one, ...one.seen]))
-      made.change = { key, isOn, node, seen, isAcknowledged: false }
+      made.change = { rule, disables, node, seen, isAcknowledged: false }
       const note = String(ruleChanges.push(made.change) - 1)
-      return ok({ drafts: [{ ...key, isOn, note }], deeds: [{ action: 'disable', subject: key.item }] })
+      const draft = disables ? setRule(rule) : endRule(rule)
+      return ok({ drafts: [{ ...draft, note }], deeds: [{ action: 'disable', subject: rule.tools }] })
     }
     const result = await node.call((registry) => registry.rules.change(plan, CONTEXT))
     const outcome = result === LOST ? 'lost' : result.ok ? 'ok' : result.code
     if (made.change !== undefined) made.change.isAcknowledged = outcome === 'ok'
     tally.action(`rule_${outcome === 'ok' ? 'ok' : 'failed'}`)
-    trace.line('op', node.name, `${isOn ? 'disable' : 'enable'} ${key.item}: ${outcome}`)
+    trace.line('op', node.name, `${disables ? 'disable' : 'enable'} ${rule.tools}: ${outcome}`)
     this.begin()
   }
 }

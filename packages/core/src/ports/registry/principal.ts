@@ -1,4 +1,5 @@
-import type { DeveloperId, Failure, Scope } from '@rollcall/protocol'
+import type { DeveloperId, Failure, Scope, Selection } from '@rollcall/protocol'
+import { fail } from '@rollcall/protocol'
 
 /** The caller of the registry. */
 export interface Principal {
@@ -15,6 +16,8 @@ export interface Principal {
   readonly writesUnder?: readonly DeveloperId[]
   /** Beside its teams, the caller may register what belongs to no managed team. */
   readonly isUnbound?: true
+  /** The only tools that the caller may use, whatever the rules allow (P14). */
+  readonly tools?: Selection
   /** The caller has proven the cluster key. */
   readonly hasClusterKey?: true
   /** Only this node knows the token. */
@@ -51,3 +54,16 @@ export const writesFor = (principal: Principal, team: DeveloperId | undefined): 
 /** Returns the only developers under which the caller may register, or none if it is not bound to any. */
 export const boundTeamsOf = ({ teams, writesUnder = teams, isUnbound }: Principal): readonly DeveloperId[] =>
   isUnbound ? [] : writesUnder
+
+/** Returns the failure for a principal that lacks a scope. `why` tells a caller without a token why it needs one. */
+export const scopeDenial = (principal: Principal, scope: Scope, why: string): Failure => {
+  if (principal.rejection !== undefined) return principal.rejection
+  if (principal === ANONYMOUS) {
+    const scopes = scope === 'search' ? scope : `search,${scope}`
+    const remedy = `An operator creates one with \`rollcall team token TEAM\`, or \`rollcall token mint --cluster --scope ${scopes}\``
+    const message = `missing token: expected Authorization: Bearer with the scope ${scope}; ${why}. ${remedy}`
+    return fail('unauthenticated', message, { scope })
+  }
+  const held = principal.scopes.join(', ') || 'none'
+  return fail('forbidden', `the token lacks the scope ${scope}; it has: ${held}`, { scope })
+}

@@ -1,4 +1,4 @@
-/** The rules of the cluster, as they are stored. The module `calls` decides what they mean, and who may change them. */
+/** The rules of the cluster. The package `access` decides what they mean, and who may change them. */
 import type { Failure, Result, RuleDraft } from '@rollcall/protocol'
 import type { Rules } from '../../rules/rules.ts'
 import type { Deed } from '../../state/change.ts'
@@ -23,7 +23,7 @@ export interface RuleBook extends Pick<Rules, 'get' | 'of' | 'all'> {
 }
 
 export interface RulePlan {
-  /** Peers that catch up apply them in this order. */
+  /** Results of `setRule` and `endRule`. Peers that catch up apply them in this order. */
   readonly drafts: readonly RuleDraft[]
   /** For the audit log. The bookkeeping of nodes has none. */
   readonly deeds: readonly Deed[]

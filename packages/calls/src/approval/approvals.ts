@@ -1,5 +1,16 @@
 /** Finds the definitions that wait for an admin, and plans their approval (Q5). */
 import {
+  type Definition,
+  definitionsOf,
+  fingerprintsOf,
+  isOfOtherWatcher,
+  needsApproval,
+  ofKind,
+  policyOf,
+  scopeOf,
+  titleOfScope,
+} from '@rollcall/access'
+import {
   allows,
   type CatalogService,
   type EntityView,
@@ -13,6 +24,7 @@ import type { CallsPort } from '@rollcall/module'
 import {
   compareText,
   type EntityId,
+  endRule,
   isJsonObject,
   isTool,
   meaningOfTool,
@@ -22,16 +34,13 @@ import {
   type RuleDraft,
   type RuleScope,
   type ServiceId,
+  setRule,
   type Tool,
 } from '@rollcall/protocol'
 import { asksForLogin } from '../logins/links.ts'
 import type { OfferedServices } from '../offered-services.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 import { deedsOfApproval } from './approval-deeds.ts'
-import { type Definition, definitionsOf, fingerprintsOf } from './definitions.ts'
-import { APPROVAL, approvalsKey, needsApproval, policyOf, scopeOf } from './policy.ts'
-import { titleOfTarget } from './target.ts'
-import { isOfOtherWatcher } from './verdict.ts'
 
 export interface Waiting extends Definition {
   /** An instance that has it. */
@@ -124,7 +133,7 @@ export class Approvals {
       return new Set(running.flatMap(({ kind, name }) => (kind === 'tool' ? name : []))).size
     }
     return ok({
-      drafts: [...this.#withLeftOver(drafts), { ...APPROVAL, isOn: true }],
+      drafts: [...this.#withLeftOver(drafts), setRule({ kind: 'approval' })],
       deeds: services.value.flatMap((service) => deedsOfApproval(service, this.waitingIn(service))),
       services: services.value.length,
       tools: services.value.reduce((count, service) => count + toolsIn(service), 0),
@@ -132,7 +141,7 @@ export class Approvals {
   }
 
   #approvedIn(service: CatalogService): readonly string[] {
-    return this.#registry.rules.get(approvalsKey(scopeOf(this.#registry, service)))?.values ?? []
+    return this.#registry.rules.get({ kind: 'approved', ...scopeOf(this.#registry, service) })?.fingerprints ?? []
   }
 
   /**
@@ -150,11 +159,11 @@ export class Approvals {
     for (const { fingerprint } of refused) present.add(fingerprint)
     // Approving what one caller sees must not drop what was approved for other callers.
     const keepsAll = added.every(({ own }) => own !== undefined)
-    const values = [
+    const fingerprints = [
       ...this.#approvedIn(service).filter((one) => keepsAll || present.has(one)),
       ...added.map(fingerprintIn),
     ]
-    return { ...approvalsKey(scope), isOn: true, values, note: service.id }
+    return setRule({ kind: 'approved', ...scope, fingerprints, serviceId: service.id })
   }
 
   /** A name can pass to a service with another id, as when its team creates it. The approvals stay with the name. */
@@ -164,11 +173,11 @@ export class Approvals {
 
   #withLeftOver(drafts: readonly RuleDraft[]): readonly RuleDraft[] {
     const { rules, catalog } = this.#registry
-    const written = new Set(drafts.map(titleOfTarget))
-    const gone = [...rules.all()]
-      .filter(({ kind, isOn, note }) => kind === 'approved' && isOn && catalog.get(note as ServiceId) === undefined)
-      .filter((rule) => !written.has(titleOfTarget(rule)) && this.#servicesIn(rule).length === 0)
-    return [...drafts, ...gone.map(({ team, service }) => ({ ...approvalsKey({ team, service }), isOn: false }))]
+    const written = new Set(drafts.map(titleOfScope))
+    const gone = ofKind([...rules.all()], 'approved')
+      .filter(({ serviceId }) => catalog.get(serviceId as ServiceId) === undefined)
+      .filter((rule) => !written.has(titleOfScope(rule)) && this.#servicesIn(rule).length === 0)
+    return [...drafts, ...gone.map(endRule)]
   }
 
   /** Returns the services that have definitions and an instance that runs. */

@@ -1,8 +1,8 @@
 /** Describes an approval for the audit log. It names each definition, with the version under which `rollcall tools --hash` shows it. */
+import { textsOf } from '@rollcall/access'
 import { APPROVED_HASH_CHARS, type CatalogService, type Deed, inParts, NO_TOOLS } from '@rollcall/core'
 import { toolsHashOf } from '@rollcall/protocol'
 import type { Waiting } from './approvals.ts'
-import { textsOf } from './definitions.ts'
 
 const versionOf = ({ entity }: Waiting): string =>
   (toolsHashOf(entity.record.profile) ?? NO_TOOLS).slice(0, APPROVED_HASH_CHARS)

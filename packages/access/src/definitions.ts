@@ -1,7 +1,10 @@
 /** What an instance tells a model, in the pieces that an admin approves. */
+
 import type { EntityView } from '@rollcall/core'
-import { fingerprintOfText, meaningOfTool, toolsIn } from '@rollcall/protocol'
+import { meaningOfTool, toolsIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
+import { fingerprintOfText } from './permit.ts'
+import type { Snapshot } from './snapshot.ts'
 
 export type TextKind = 'summary' | 'tags' | 'instructions'
 
@@ -45,4 +48,16 @@ export const definitionsOf = (entity: EntityView): readonly Definition[] => {
   ]
   ofRecord.set(entity.record, definitions)
   return hasDefinitions(entity) ? definitions : []
+}
+
+/** A watcher at which no member of the team has logged in registers no tools, so those of the instance that ran last stand in. */
+export const fingerprintAt = ({ catalog }: Snapshot, entity: EntityView, tool: string): string | undefined => {
+  const own = fingerprintsOf(entity)
+  const service = own.size === 0 && entity.record.profile.callable?.login ? catalog.of(entity.id) : undefined
+  if (service === undefined) return own.get(tool)
+  const [last] = catalog
+    .entities(service.id)
+    .filter((one) => fingerprintsOf(one).has(tool))
+    .sort((one, other) => (other.lastBeatMs ?? 0) - (one.lastBeatMs ?? 0))
+  return last && fingerprintsOf(last).get(tool)
 }

@@ -1,15 +1,14 @@
 /** A disable holds on to a name, so its server can return under another one. The review points that out. */
+import { covers, fingerprintsOf, policyOf, scopeOf, titleOfScope, titleOfTools } from '@rollcall/access'
 import { addressOf, type CatalogService, type Registry } from '@rollcall/core'
-import { matchesPattern, type Rule, type RuleScope, spelling } from '@rollcall/protocol'
+import type { Disable } from '@rollcall/protocol'
+import { type RuleScope, spelling } from '@rollcall/protocol'
 import type { Waiting } from './approvals.ts'
-import { fingerprintsOf } from './definitions.ts'
-import { policyOf, scopeOf } from './policy.ts'
-import { titleOfTarget } from './target.ts'
 
 /** A service of which some or all tools are disabled. */
 interface Disabled {
   readonly scope: RuleScope
-  readonly disables: readonly Rule[]
+  readonly disables: readonly Disable[]
   readonly addresses: ReadonlySet<string>
   readonly fingerprints: ReadonlySet<string>
   readonly names: ReadonlySet<string>
@@ -21,9 +20,11 @@ interface Disabled {
 export const disabledServices = (registry: Registry, reviewed: CatalogService): readonly Disabled[] => {
   const { catalog, rules } = registry
   const own = scopeOf(registry, reviewed)
-  const ofServices = [...rules.all()].filter(({ team, service }) => team !== '' && service !== '')
-  const scopes = new Map(ofServices.map(({ team, service }) => [titleOfTarget({ team, service }), { team, service }]))
-  scopes.delete(titleOfTarget(own))
+  const ofServices = [...rules.all()]
+    .filter((rule) => 'team' in rule)
+    .filter(({ team, service }) => team !== '' && service !== '')
+  const scopes = new Map(ofServices.map(({ team, service }) => [titleOfScope({ team, service }), { team, service }]))
+  scopes.delete(titleOfScope(own))
   return [...scopes.values()].flatMap((scope) => {
     const { disables, approved = [] } = policyOf(registry, scope)
     if (disables.length === 0) return []
@@ -31,7 +32,7 @@ export const disabledServices = (registry: Registry, reviewed: CatalogService): 
     const entities = services.flatMap(({ id }) => catalog.entities(id))
     const tools = entities.flatMap((entity) => [...fingerprintsOf(entity)])
     // Unrelated teams often use the same names, such as `search`.
-    const names = scope.team === own.team ? [...tools.map(([name]) => name), ...disables.map(({ item }) => item)] : []
+    const names = scope.team === own.team ? [...tools.map(([name]) => name), ...disables.map((rule) => rule.tools)] : []
     return {
       scope,
       disables,
@@ -54,8 +55,8 @@ export const disabledCopyWarning = (all: readonly Disabled[], tool: Waiting): st
   }
   for (const [sign, fits] of Object.entries(signs))
     for (const { scope, disables } of all.filter(fits)) {
-      const rule = disables.find(({ item }) => item === '' || matchesPattern(spelling(item), name))
-      if (rule !== undefined) return `${titleOfTarget({ ...scope, tools: rule.item })} is disabled, and ${sign}`
+      const rule = disables.find(({ tools }) => covers(tools, tool.name))
+      if (rule !== undefined) return `${titleOfTools(scope, rule.tools)} is disabled, and ${sign}`
     }
   return undefined
 }

@@ -1,0 +1,76 @@
+/** Reads what a rule or a question is about: `TEAM/NAME`, `TEAM/NAME:TOOL` or `TEAM/*`. The service need not exist. */
+import type { CatalogService } from '@rollcall/core'
+import {
+  ALL_TOOLS,
+  fail,
+  foldHandle,
+  LIMITS,
+  ok,
+  plainName,
+  quoteText,
+  type Result,
+  type RuleScope,
+} from '@rollcall/protocol'
+import { fingerprintsOf } from '../definitions.ts'
+import { type Snapshot, scopeOf, titleOfScope } from '../snapshot.ts'
+
+export interface Target extends RuleScope {
+  /** A name or a pattern. `ALL_TOOLS` for the whole service. */
+  readonly tools: string
+  /** Undefined if no service has this name now, and for a whole team. */
+  readonly found: CatalogService | undefined
+}
+
+export interface NamedTool {
+  readonly service: CatalogService
+  readonly name: string
+}
+
+const COLONS_MAX = 8
+
+/** Both names can have colons, so it prefers the division at which the service has the tool. */
+export const splitToolId = ({ catalog }: Snapshot, id: string): Result<NamedTool> => {
+  const readings = [...id.matchAll(/:/g)].slice(0, COLONS_MAX).map(({ index }): Result<NamedTool> => {
+    const found = catalog.find(id.slice(0, index).trim())
+    return found.ok ? ok({ service: found.value, name: id.slice(index + 1) }) : found
+  })
+  const known = readings.filter((one) => one.ok)
+  const exists = ({ service, name }: NamedTool): boolean =>
+    catalog.entities(service.id).some((entity) => fingerprintsOf(entity).has(name))
+  return (
+    (known.length > 1 ? known.find((one) => exists(one.value)) : undefined) ??
+    known[0] ??
+    readings[0] ??
+    fail(
+      'validation_failed',
+      `invalid id ${quoteText(id)}: expected SERVICE:TOOL, such as payments/ledger:list_invoices`,
+    )
+  )
+}
+
+export const parseTarget = (snapshot: Snapshot, given: string): Result<Target> => {
+  const text = given.trim()
+  const whole = snapshot.catalog.find(text)
+  const named = whole.ok ? ok({ service: whole.value, name: undefined }) : splitToolId(snapshot, text)
+  const [, handle, name = '', written] = /^([^/:]+)\/([^:]+)(?::(.*))?$/s.exec(text) ?? []
+  const tools = (named.ok ? named.value.name : written)?.replace(/^\*+$/, ALL_TOOLS) ?? ALL_TOOLS
+  if (tools === '' || tools.length > LIMITS.toolNameCharsMax)
+    return fail('validation_failed', `invalid tool ${quoteText(tools)}: expected a name, or a pattern such as get_*`)
+  const team = snapshot.cluster.teams.list().find((one) => one.name === foldHandle(handle ?? ''))?.name
+  const asWritten = team === undefined ? undefined : { team, service: name === '*' ? '' : plainName(name) }
+  // A name that has rules means them, even if it now leads to another service.
+  const isOwn = asWritten !== undefined && (asWritten.service === '' || snapshot.rules.of(asWritten).length > 0)
+  const found = named.ok ? named.value.service : undefined
+  const scope = found === undefined || isOwn ? asWritten : scopeOf(snapshot, found)
+  if (scope === undefined && handle === undefined && !whole.ok) return whole
+  if (scope === undefined || scope.team === '')
+    return fail(
+      'validation_failed',
+      `${quoteText(text)} belongs to no team of \`rollcall team list\`; only their services take calls and have rules`,
+    )
+  if (scope.service === '' && tools !== ALL_TOOLS)
+    return fail('validation_failed', `name a service for a rule about tools: expected ${scope.team}/NAME:TOOL`)
+  if (scope.service.length > 2 * LIMITS.nameCharsMax) return fail('validation_failed', 'no service has so long a name')
+  const isSame = found !== undefined && titleOfScope(scopeOf(snapshot, found)) === titleOfScope(scope)
+  return ok({ ...scope, tools, found: isSame ? found : undefined })
+}

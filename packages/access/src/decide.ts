@@ -1,0 +1,235 @@
+/**
+ * The one place that decides whether a caller may do something at an instance (R2, R8, Q4). Calls, the relay, lists, search and
+ * `rollcall can` all ask here, so they cannot disagree. A request passes only if the token, the rules and the owner's offer all let it.
+ */
+import { allows, type CatalogService, type EntityView, type Principal, scopeDenial } from '@rollcall/core'
+import {
+  ALL_CALLERS,
+  type Callable,
+  exposedPathOf,
+  fail,
+  matchesPattern,
+  mayCall,
+  ok,
+  plainName,
+  type Result,
+  selectedIn,
+  spelling,
+} from '@rollcall/protocol'
+import { definitionsOf, fingerprintAt, fingerprintsOf } from './definitions.ts'
+import { methodRefusal, NOT_CALLABLE, offerRefusal } from './offer.ts'
+import { Permit } from './permit.ts'
+import { type Policy, policyAt } from './policy.ts'
+import type { Refusal } from './refusal.ts'
+import * as words from './refusal-words.ts'
+import { type Snapshot, scopeOf, teamsOf } from './snapshot.ts'
+import { isOfOtherWatcher } from './watchers.ts'
+
+export type Request =
+  /** Any use of the service, such as a greeting or the list of its tools. */
+  | { readonly kind: 'use' }
+  | { readonly kind: 'tool'; readonly name: string }
+  /** An MCP method beyond tools, such as `resources/read`. */
+  | { readonly kind: 'method'; readonly name: string }
+  /** A request through the relay, whose content no node reads. */
+  | { readonly kind: 'relay' }
+  /** The question of a node to a guard. No entrance makes this request of a caller's message. */
+  | { readonly kind: 'guard'; readonly name: string }
+
+export type Decision = Permit | Refusal
+
+export const USE: Request = { kind: 'use' }
+export const RELAY: Request = { kind: 'relay' }
+
+/** @param tool undefined asks for the use of the service at all. */
+export const toolOrUse = (tool: string | undefined): Request =>
+  tool === undefined ? USE : { kind: 'tool', name: tool }
+
+/** The permit of a caller whom neither a rule nor a selection limits. */
+export const UNLIMITED: Permit = new Permit({})
+
+export const decide = (snapshot: Snapshot, caller: Principal, instance: EntityView, request: Request): Decision => {
+  if (request.kind === 'relay') return decideRelay(snapshot, caller, instance)
+  const callable = offerAt(snapshot, instance)
+  if (callable === undefined) return NOT_CALLABLE
+  if (request.kind === 'guard') return decideQuestion(snapshot, caller, instance, callable, request.name)
+  const tool = request.kind === 'tool' ? request.name : undefined
+  const decision = scopeRefusal(caller) ?? decideByRules(snapshot, caller, instance, tool)
+  if (!decision.ok) return decision
+  const teams = callable.allow.includes(ALL_CALLERS) ? [] : teamsOf(snapshot, caller)
+  const ofMethod = request.kind === 'method' ? methodRefusal(callable, decision, request.name) : undefined
+  return offerRefusal(callable, tool, teams) ?? ofMethod ?? decision
+}
+
+/** An offer counts only under a managed team. */
+export const offerAt = ({ cluster }: Snapshot, { record }: EntityView): Callable | undefined =>
+  cluster.teams.get(record.developerId) && record.profile.callable
+
+export const isOffered = (snapshot: Snapshot, instance: EntityView): boolean =>
+  offerAt(snapshot, instance) !== undefined
+
+/** Entrances ask this before they look up a name, so that a stranger learns nothing. */
+export const scopeRefusal = (caller: Principal): Refusal | undefined =>
+  allows(caller, 'call')
+    ? undefined
+    : {
+        ...scopeDenial(caller, 'call', 'every call of a tool needs one'),
+        reason: 'missing_scope',
+        remedy: 'Use a token or a login with the scope call.',
+      }
+
+/** Returns true for the refusal of an instance that takes no such request of anybody. It must not hide why the others refuse. */
+export const isOfBystander = (decision: Decision): boolean =>
+  decision === NOT_CALLABLE || decision === words.NOT_EXPOSED || (!decision.ok && decision.reason === 'other_watcher')
+
+/** Takes the decisions of the instances of one service. One that permits is enough. Returns undefined if there are none. */
+export const decisionAmong = (decisions: readonly Decision[]): Decision | undefined =>
+  decisions.find((one) => one.ok) ?? decisions.find((one) => !isOfBystander(one)) ?? decisions[0]
+
+/** Equal for callers who get the same decisions. */
+export const rightsOf = (caller: Principal): string =>
+  `${allows(caller, 'call')} ${caller.teams} ${caller.tools && JSON.stringify(caller.tools)}`
+
+const isAgent = ({ record }: EntityView): boolean => record.profile.callable?.agent === true
+
+/** Leaves out the scopes of the token and the offer. Lists ask this, because they also show what was never made callable. */
+export const decideByRules = (
+  snapshot: Snapshot,
+  caller: Principal,
+  instance: EntityView,
+  tool: string | undefined,
+): Decision => {
+  if (snapshot.rules.size === 0 && caller.tools === undefined) return UNLIMITED
+  const policy = policyAt(snapshot, instance)
+  if (policy.isEmpty && caller.tools === undefined) return UNLIMITED
+  const teams = policy.allows === undefined ? [] : teamsOf(snapshot, caller)
+  const permit = permitUnder(policy, teams, caller.tools && selectedIn(caller.tools, policy.scope))
+  if (!permit.ok) return permit
+  // A2A cannot restrict a message to one skill.
+  if (isAgent(instance) && !permit.isWhole) return notWhole(policy, teams)
+  const stopped = stopAt(snapshot, policy, instance)
+  if (stopped !== undefined) return stopped
+  // At the own address, a skill can have another name, which only its watcher knows.
+  if (tool === undefined || (isAgent(instance) && !fingerprintsOf(instance).has(tool))) return permit
+  return toolRefusal(policy, permit, tool, () => fingerprintAt(snapshot, instance, tool)) ?? permit
+}
+
+/** What the rules say whichever instances run, and whatever waits for approval. @param teams names of the caller's teams. */
+export const decideByPolicy = (
+  policy: Policy,
+  teams: readonly string[],
+  selected: readonly string[] | undefined,
+  tool: string | undefined,
+): Decision => {
+  const permit = permitUnder(policy, teams, selected)
+  if (!permit.ok) return permit
+  if (policy.stop !== undefined) return words.disabled(policy.stop, 'service')
+  const refused = tool === undefined ? undefined : toolRefusal(policy, permit, tool, () => undefined)
+  return refused === undefined || refused.reason === 'not_approved' ? permit : refused
+}
+
+const permitUnder = (policy: Policy, teams: readonly string[], selected: readonly string[] | undefined): Decision =>
+  selected?.length === 0 ? words.NOT_SELECTED : (policy.permitFor(teams, selected) ?? words.notAllowed(policy))
+
+/** Takes a caller whose permit is not whole, and says whether that is due to the rules or to its token. */
+const notWhole = (policy: Policy, teams: readonly string[]): Refusal =>
+  policy.permitFor(teams, undefined)?.isWhole ? words.NOT_SELECTED_WHOLE : words.notAllowed(policy)
+
+const toolRefusal = (
+  policy: Policy,
+  permit: Permit,
+  tool: string,
+  fingerprint: () => string | undefined,
+): Refusal | undefined => {
+  switch (permit.verdict(tool, fingerprint)) {
+    case 'passes':
+      return undefined
+    case 'not_selected':
+      return words.NOT_SELECTED
+    case 'not_allowed':
+      return words.notAllowed(policy)
+    case 'not_approved':
+      return words.NOT_APPROVED
+    case 'disabled':
+      return (
+        disableOf(policy, tool) ?? words.onlyForNodes(policy.guarding.find(({ guard }) => covers(guard.tool, tool)))
+      )
+  }
+}
+
+/** A disable also stops the other spellings of a tool. */
+export const covers = (pattern: string, tool: string): boolean => matchesPattern(spelling(pattern), spelling(tool))
+
+const disableOf = ({ disables }: Policy, tool: string): Refusal | undefined => {
+  const rule = disables.find(({ tools }) => covers(tools, tool))
+  return rule && words.disabled(rule, 'tool')
+}
+
+/** Returns the rule that keeps every request from an instance. Any disable stops an agent, whose skills cannot be told apart. */
+const stopAt = (snapshot: Snapshot, policy: Policy, instance: EntityView): Refusal | undefined => {
+  const stop = policy.stop ?? (isAgent(instance) ? policy.disables[0] : undefined)
+  if (stop !== undefined) return words.disabled(stop, 'service')
+  if (isAgent(instance) && policy.guarding.length > 0) return words.onlyForNodes(policy.guarding[0])
+  return isOfOtherWatcher(snapshot, policy, instance) ? words.otherWatcher(policy, instance) : undefined
+}
+
+/** Returns why the rules let nobody call any tool of an instance. */
+export const refusalOfAll = (snapshot: Snapshot, instance: EntityView): Refusal | undefined => {
+  if (snapshot.rules.size === 0) return undefined
+  const policy = policyAt(snapshot, instance)
+  const { approved } = policy
+  const stopped = stopAt(snapshot, policy, instance)
+  if (stopped !== undefined || approved === undefined) return stopped
+  const own = fingerprintsOf(instance)
+  return own.size === 0 || own.values().some((one) => approved.has(one)) ? undefined : words.NONE_APPROVED
+}
+
+/** Nobody can tell which tool a relayed request reaches. So it passes only if the caller may call all of them, unguarded. */
+const decideRelay = (snapshot: Snapshot, caller: Principal, instance: EntityView): Decision => {
+  if (exposedPathOf(instance.record) === undefined) return words.NOT_EXPOSED
+  const hasCallScope = allows(caller, 'call')
+  if (!mayCall(instance.record.profile.relayAllow ?? [], { hasCallScope, teams: caller.teams }))
+    return words.notRelayed(caller)
+  const permit = decideByRules(snapshot, caller, instance, undefined)
+  if (permit === UNLIMITED) return permit
+  const policy = policyAt(snapshot, instance)
+  if (policy.allows !== undefined && !hasCallScope) return words.notRelayed(caller)
+  if (!permit.ok) return permit
+  if (!permit.isWhole) return notWhole(policy, teamsOf(snapshot, caller))
+  const [disable] = policy.disables
+  if (disable !== undefined) return words.partlyDisabled(disable)
+  if (policy.guards.length > 0) return words.guarded(policy.guards[0])
+  if (policy.guarding.length > 0) return words.onlyForNodes(policy.guarding[0])
+  const { approved } = policy
+  const waits = approved !== undefined && definitionsOf(instance).some(({ fingerprint }) => !approved.has(fingerprint))
+  return waits ? words.NOT_APPROVED : permit
+}
+
+/** No model reads a guard, and its callers are those of other services. So neither approval nor `allow` rules apply. */
+const decideQuestion = (
+  snapshot: Snapshot,
+  node: Principal,
+  instance: EntityView,
+  callable: Callable,
+  tool: string,
+): Decision => {
+  const policy = policyAt(snapshot, instance)
+  if (policy.watchers?.limit.isOfAdmin !== true) return words.GUARD_WITHOUT_WATCHERS
+  return (
+    stopAt(snapshot, policy, instance) ??
+    disableOf(policy, tool) ??
+    offerRefusal(callable, tool, teamsOf(snapshot, node)) ??
+    UNLIMITED
+  )
+}
+
+/** Every member of a team can remove its service, and bind the name to an instance of another one, which lacks its rules. */
+export const unlessRebound = (snapshot: Snapshot, asked: string, service: CatalogService): Result<CatalogService> => {
+  if (snapshot.rules.size === 0) return ok(service)
+  const scope = scopeOf(snapshot, service)
+  const name = plainName(asked.slice(asked.lastIndexOf('/') + 1))
+  if (scope.team === '' || name === scope.service || name === '') return ok(service)
+  const hasRules = snapshot.rules.of({ team: scope.team, service: name }).some(({ kind }) => kind !== 'approved')
+  if (!hasRules) return ok(service)
+  return fail('forbidden', `${scope.team}/${name} has rules, but this name now leads to another service`)
+}

@@ -1,0 +1,60 @@
+/**
+ * What the owner of an instance offers (R8, R12). A node asks about the offer in the record, and the watcher about its present one,
+ * which may be newer. Watchers import this file alone, so it must not load the registry's packages.
+ */
+import { ALL_CALLERS, type Callable, cutText } from '@rollcall/protocol'
+import type { Permit } from './permit.ts'
+import { type Refusal, refusal } from './refusal.ts'
+
+export { fingerprintOfText, Permit } from './permit.ts'
+
+const notOffered = (message: string, setting: string): Refusal =>
+  refusal('not_offered', message, `Its owner decides that with \`${setting}\`, where the instance is started.`)
+
+export const NOT_CALLABLE: Refusal = notOffered('its owner has not made it callable', 'callable')
+const TOOL_NOT_OFFERED = notOffered('its owner does not offer this tool', 'callable.tools')
+const ONLY_TOOLS = notOffered('the owner of this service offers only its tools', 'callable.resources')
+const NOT_WHOLE = refusal(
+  'not_allowed',
+  'prompts and resources are only for callers who may use the whole service',
+  'Allow or select the service without naming a tool.',
+)
+const UNKNOWN_METHOD = refusal(
+  'not_approved',
+  'the cluster requires approval, and nobody can approve what this method returns',
+  'Only tools, prompts and resources pass while approval is on.',
+)
+
+/** @param tool undefined asks for the use of the service at all. @param teams ids and names of the caller's teams. */
+export const offerRefusal = (
+  { allow, tools }: Callable,
+  tool: string | undefined,
+  teams: readonly string[],
+): Refusal | undefined => {
+  if (tool !== undefined && tools?.includes(tool) === false) return TOOL_NOT_OFFERED
+  if (allow.some((entry) => entry === ALL_CALLERS || teams.includes(entry))) return undefined
+  return notOffered(`its owner allows only callers of ${cutText(allow.join(', '), 200)}`, 'allow')
+}
+
+/** What a client needs to call tools. `tasks/list` is missing, because it can show the tasks of other callers. */
+const FOR_TOOLS: ReadonlySet<string> = new Set([
+  ...['initialize', 'server/discover', 'ping', 'logging/setLevel', 'subscriptions/listen', 'tools/list', 'tools/call'],
+  ...['get', 'result', 'update', 'cancel'].map((step) => `tasks/${step}`),
+  ...['initialized', 'cancelled', 'progress', 'tasks/status', 'roots/list_changed'].map(
+    (what) => `notifications/${what}`,
+  ),
+])
+
+/** The watcher knows which texts their results have, and takes out those that nobody has approved. */
+const UNDER_APPROVAL: ReadonlySet<string> = new Set([
+  ...['list', 'templates/list', 'read', 'subscribe', 'unsubscribe'].map((step) => `resources/${step}`),
+  ...['prompts/list', 'prompts/get', 'completion/complete', 'tasks/list'],
+])
+
+/** Returns why an MCP method does not pass. @param permit undefined if no rule concerns the service. */
+export const methodRefusal = (callable: Callable, permit: Permit | undefined, method: string): Refusal | undefined => {
+  if (FOR_TOOLS.has(method)) return undefined
+  if (callable.resources !== true) return ONLY_TOOLS
+  if (permit?.isWhole === false) return NOT_WHOLE
+  return permit?.approved === undefined || UNDER_APPROVAL.has(method) ? undefined : UNKNOWN_METHOD
+}
