@@ -1,6 +1,6 @@
 /** Entities and errors. Fields of Zynd's API keep their names (zynd-wire.md §4). */
-import type { Callable } from '@rollcall/protocol'
 import {
+  type Callable,
   ERRORS,
   type ErrorCode,
   FIELDS,
@@ -16,6 +16,11 @@ import { Nullable, OneOf, RelayUrl, Time } from './parts.ts'
 
 export const StatusSchema = Type.Union(STATUSES.map((status) => Type.Literal(status)))
 
+export const Ran = Type.Union([Type.Literal('no'), Type.Literal('maybe')], {
+  description:
+    'Only in the error of a call. After no, the call has not run and is safe to repeat. After maybe, it may have run, in whole or in part.',
+})
+
 export const ErrorSchema = Type.Object(
   {
     error: OneOf(Object.keys(ERRORS) as ErrorCode[]),
@@ -24,6 +29,7 @@ export const ErrorSchema = Type.Object(
       description: 'Same as the X-Request-Id header; identifies the request in the node log.',
     }),
     details: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
+    ran: Type.Optional(Ran),
   },
   { $id: 'Error', title: 'Error' },
 )

@@ -4,13 +4,15 @@ import { once } from 'node:events'
 import type { CatalogService, EntityView } from '@rollcall/core'
 import { partOfHeap } from '@rollcall/http'
 import {
+  type Attempt,
+  beforeSending,
   CALL_LIMITS,
   type CallOutcome,
   calledTool,
-  fail,
   isListening,
   isRequest,
-  type Result,
+  mayHaveRun,
+  notRun,
 } from '@rollcall/protocol'
 import { LruMap, ShortLivedMap } from '@rollcall/utils'
 import type { CallsHost } from './host.ts'
@@ -32,17 +34,17 @@ const AROUND_BYTES_MAX = 4 * 1024
 const HOLDERS_MAX = Math.min(100_000, partOfHeap(1 / 32 / 512))
 const LISTEN_CHARS_MAX = 64 * 1024
 
-const CANCELED = fail('call_interrupted', 'the call was canceled, and may have run')
-const TOKEN_ENDED = fail('call_interrupted', 'the token was revoked; the call may have run')
-const STOPPING = fail('node_not_ready', 'the node is stopping')
-const RULES_CHANGED = fail('call_interrupted', 'the rules of the service have changed')
+const CANCELED = mayHaveRun('call_interrupted', 'the call was canceled, and may have run')
+const TOKEN_ENDED = mayHaveRun('call_interrupted', 'the token was revoked; the call may have run')
+const STOPPING = notRun('node_not_ready', 'the node is stopping')
+const RULES_CHANGED = mayHaveRun('call_interrupted', 'the rules of the service have changed')
 const STREAM_HEAD = { statusCode: 200, headers: { 'content-type': 'text/event-stream' } } as const
 const LIST_CHANGED = 'event: message\ndata: {"jsonrpc":"2.0","method":"notifications/tools/list_changed"}\n\n'
-const TOO_LONG = fail(
+const TOO_LONG = mayHaveRun(
   'call_interrupted',
   `the call was canceled after ${durationMsMax / 60_000} minutes, and may have run`,
 )
-const TOO_LARGE = fail('payload_too_large', `the arguments are larger than ${argumentsBytesMax / 2 ** 20} MiB`)
+const TOO_LARGE = notRun('payload_too_large', `the arguments are larger than ${argumentsBytesMax / 2 ** 20} MiB`)
 
 /** Requests that only ask what a server has, or keep a session going. All others are logged. */
 const UNLOGGED =
@@ -67,7 +69,7 @@ export class Calls {
   }
 
   /** Passes the answer to `call.onFrame`. Every entrance ends here. */
-  async send(call: McpCall, service: CatalogService): Promise<Result<CallOutcome>> {
+  async send(call: McpCall, service: CatalogService): Promise<Attempt<CallOutcome>> {
     const { message } = call
     if (isListening(call)) return this.#listen(call, service)
     const method = message !== undefined && isRequest(message) ? message.method : undefined
@@ -76,7 +78,8 @@ export class Calls {
     const { id, end } = this.#recorder.begin(call, { service, name })
     const served: EntityView[] = []
     const logged: McpCall = { ...call, callId: id, onServed: (entity) => served.push(entity) }
-    const result = callerDenial(call.caller) ?? (await this.#limited(logged, service).catch(endWith(end)))
+    const denial = callerDenial(call.caller)
+    const result = denial ? beforeSending(denial) : await this.#limited(logged, service).catch(endWith(end))
     if (result.ok) end(result.value, undefined, served[0])
     else end(result === CANCELED ? 'canceled' : result.code, result, served[0])
     return result
@@ -108,7 +111,7 @@ export class Calls {
     for (const ending of this.#streams) ending.abort(STOPPING)
   }
 
-  async #limited(call: McpCall, service: CatalogService): Promise<Result<CallOutcome>> {
+  async #limited(call: McpCall, service: CatalogService): Promise<Attempt<CallOutcome>> {
     const { clock, authenticator, metrics } = this.#host
     const bytes = Buffer.byteLength(call.message?.text ?? '')
     if (bytes > argumentsBytesMax + AROUND_BYTES_MAX) return TOO_LARGE
@@ -129,9 +132,9 @@ export class Calls {
   }
 
   /** Has no time limit, and so also ends when its token expires. */
-  async #listen(call: McpCall, service: CatalogService): Promise<Result<CallOutcome>> {
+  async #listen(call: McpCall, service: CatalogService): Promise<Attempt<CallOutcome>> {
     if ((call.message?.text.length ?? 0) > LISTEN_CHARS_MAX)
-      return fail('payload_too_large', 'the subscription is larger than 64 KiB')
+      return notRun('payload_too_large', 'the subscription is larger than 64 KiB')
     const ending = endingOf(call)
     const stopWatching = this.#host.authenticator.watch(call.caller, () => ending.abort(TOKEN_ENDED))
     const onChange = (): void => {

@@ -2,13 +2,16 @@
 import { type CatalogService, titleOf } from '@rollcall/core'
 import { namesakeWarning } from '@rollcall/module'
 import {
+  type Attempt,
+  beforeSending,
   CALL_BROKE,
+  type CallFailure,
   type Failure,
   fail,
   type McpMessage,
   mcpRequest,
   ok,
-  type Result,
+  reworded,
   toolRequest,
 } from '@rollcall/protocol'
 import type { Calls } from './calls.ts'
@@ -33,21 +36,17 @@ export class ToolCalls {
     this.#calls = calls
   }
 
-  async call(call: ToolCall): Promise<Result<ToolResult>> {
+  async call(call: ToolCall): Promise<Attempt<ToolResult>> {
     const { registry } = this.#host
     const named = parseToolId(registry, call.id)
-    if (!named.ok) return concealed(registry, call, named, this.#refuse(call, named))
+    if (!named.ok) return beforeSending(concealed(registry, call, named, this.#refuse(call, named)))
     const { service, name } = named.value
     const result = await this.#send(call, service, toolRequest(name, call.arguments, call.trace), call.onlyReads)
     const warning = namesakeWarning(registry, call.caller, call.id.slice(0, -name.length - 1), service)
     if (!result.ok) {
       const failure = this.#withAdvice(result, named.value, call)
-      return concealed(
-        registry,
-        call,
-        named,
-        warning ? { ...failure, message: `${failure.message}; ${warning}` } : failure,
-      )
+      const warned = warning ? { ...failure, message: `${failure.message}; ${warning}` } : failure
+      return reworded(result, concealed(registry, call, named, warned))
     }
     const { notes, links } = result.value
     if (call.isModel === true) this.#calls.links.add(call.caller, service.id, links)
@@ -55,17 +54,17 @@ export class ToolCalls {
     return ok({ ...result.value, notes: { ...notes, address, warning } })
   }
 
-  async read(uri: string, call: Caller): Promise<Result<ToolResult>> {
+  async read(uri: string, call: Caller): Promise<Attempt<ToolResult>> {
     const [key, denial] = [linkKey(call.caller, uri), callerDenial(call.caller)]
-    if (denial !== undefined) return denial
+    if (denial !== undefined) return beforeSending(denial)
     const id = this.#calls.links.serviceOf(key) ?? (await linkAtPeers(this.#host, key))
     const service = id && this.#host.registry.catalog.get(id)
     return service ? this.#send(call, service, mcpRequest('resources/read', { uri })) : this.#refuse(call, NO_LINK)
   }
 
-  async #send(call: Caller, to: CatalogService, message: McpMessage, onlyReads = false): Promise<Result<ToolResult>> {
+  async #send(call: Caller, to: CatalogService, message: McpMessage, onlyReads = false): Promise<Attempt<ToolResult>> {
     const { window: name = '', isModel = false, trace: headers = {}, onProgress } = call
-    let result = CALL_BROKE as Result<ToolResult>
+    let result = CALL_BROKE as Attempt<ToolResult>
     const onFrame: OnFrame = ({ progress, body, facts }): undefined => {
       if (progress !== undefined) onProgress?.(progress)
       // With a line break, a watcher could write further events into an answer of the node.
@@ -87,10 +86,10 @@ export class ToolCalls {
     return tellHolder(this.#host, key, holder)
   }
 
-  #refuse(call: Caller, failure: Failure): Failure {
+  #refuse(call: Caller, failure: Failure): CallFailure {
     const refusal = callerDenial(call.caller) ?? failure
     this.#calls.countRefusal(call, refusal.code)
-    return refusal
+    return beforeSending(refusal)
   }
 
   #withAdvice(failure: Failure, named: NamedTool, viewer: Viewer): Failure {

@@ -1,6 +1,7 @@
 import type { EntityView, Principal } from '@rollcall/core'
 import type { EncoderAbsence } from '@rollcall/module'
 import type {
+  Attempt,
   CallEnvelope,
   CallProgress,
   ClientSession,
@@ -25,9 +26,9 @@ export interface Tools {
   /** Returns the callable instances that stand for agents which also list themselves, by the ids of those. */
   standIns(): Promise<ReadonlyMap<EntityId, EntityView>>
   /** Returns the result of the tool, which can itself report an error. */
-  call(call: ToolCall): Promise<Result<ToolResult>>
+  call(call: ToolCall): Promise<Attempt<ToolResult>>
   /** Reads a resource to which a result has linked, at whichever node that passed. */
-  read(uri: string, call: Caller): Promise<Result<ToolResult>>
+  read(uri: string, call: Caller): Promise<Attempt<ToolResult>>
   /** Cancels the call of this caller with this tag, at whichever node it runs. */
   cancel(tag: string, caller: Principal): void
 }

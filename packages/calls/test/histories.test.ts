@@ -1,7 +1,7 @@
 /** Seeded histories of calls in memory. `ROLLCALL_CALL_SEEDS=5000-9000` runs other seeds, and `=17` repeats one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CALL_BROKE, fail } from '@rollcall/protocol'
+import { CALL_BROKE, notRun, withRetry } from '@rollcall/protocol'
 import { Session } from '../../serving/src/sessions/session.ts'
 import { Answer } from '../../serving/src/tunnel/answer.ts'
 import { Dispatcher } from '../src/sending/dispatch.ts'
@@ -10,9 +10,27 @@ import { runHistory } from './histories/history.ts'
 
 const [first, last = first] = (process.env.ROLLCALL_CALL_SEEDS ?? '1-200').split('-').map(Number)
 
-test('R9a, R10, R15, R15a: no call runs twice, as another account or against a rule that its node knew, and each gets an answer', async () => {
-  for (let seed = first; seed <= last; seed++)
-    assert.deepEqual((await runHistory(seed)).violations, [], `ROLLCALL_CALL_SEEDS=${seed}`)
+/** Each code with which the calls of these histories fail, and what it says in `ran`. */
+const FAILURES = [
+  'agent_error maybe',
+  'agent_offline no',
+  'call_interrupted maybe',
+  'forbidden maybe',
+  'forbidden no',
+  'login_required maybe',
+  'login_required no',
+  'session_ended no',
+  'tool_not_found no',
+]
+
+test('R9a, R10, R10a, R15, R15a: no call runs twice, as another account, against a rule that its node knew or although its failure denies it, and each gets an answer', async () => {
+  const seen = new Set()
+  for (let seed = first; seed <= last; seed++) {
+    const { violations, calls } = await runHistory(seed)
+    assert.deepEqual(violations, [], `ROLLCALL_CALL_SEEDS=${seed}`)
+    for (const { tries } of calls.values()) for (const outcome of tries) seen.add(outcome)
+  }
+  if (last - first >= 100) assert.deepEqual([...seen].sort(), [...FAILURES, 'ok'].sort())
 })
 
 test('a seed repeats its history, and calls both succeed and fail at each entrance and server', async () => {
@@ -36,7 +54,17 @@ const MUTATIONS = [
     'a broken answer counts as a call that was not sent',
     FrameReader,
     'read',
-    (read, ...args) => read(...args).then((end) => (end === CALL_BROKE ? fail('agent_offline', 'broken') : end)),
+    (read, ...args) =>
+      read(...args).then((end) =>
+        end === CALL_BROKE ? withRetry('other_instance', notRun('agent_offline', 'broken')) : end,
+      ),
+  ],
+  [
+    'ran',
+    'the refusal of a server counts as a call that was not sent',
+    FrameReader,
+    'read',
+    (read, ...args) => read(...args).then((end) => (end.code === 'forbidden' ? notRun(end.code, end.message) : end)),
   ],
   [
     'account',
@@ -70,7 +98,8 @@ for (const [claim, bug, { prototype }, method, mutated] of MUTATIONS)
     t.mock.method(prototype, method, function (...args) {
       return mutated(real.bind(this), ...args)
     })
-    let violations = []
-    for (let seed = 1; seed <= 200 && violations.length === 0; seed++) violations = (await runHistory(seed)).violations
-    assert.equal(violations[0]?.claim, claim)
+    let hasTripped = false
+    for (let seed = 1; seed <= 200 && !hasTripped; seed++)
+      hasTripped = (await runHistory(seed)).violations.some((one) => one.claim === claim)
+    assert.ok(hasTripped)
   })

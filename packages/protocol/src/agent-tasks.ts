@@ -1,7 +1,8 @@
 /** An A2A agent as a set of tools: their arguments, the handle of a task, and how a result tells its state (R14). */
+
+import { type CallFailure, mayHaveRun, notRun } from './call-failure.ts'
 import { isJsonObject, type JsonObject } from './canonical-json.ts'
 import { objectAt } from './mcp-message.ts'
-import { type Failure, fail } from './result.ts'
 import { utf8 } from './text.ts'
 
 export const AGENT_TOOL = {
@@ -46,15 +47,16 @@ export const formatHandle = (instance: string, own: string): string => `task_${i
 export const holderOfTask = (values: unknown): string | undefined =>
   isJsonObject(values) && typeof values.task === 'string' ? HANDLE.exec(values.task)?.[1] : undefined
 
-export const lostTask = (why: string): Failure =>
-  fail('task_lost', `the task is lost: ${why}. It was not started again`)
+/** The call that finds a task lost may be the one that has begun it. */
+export const lostTask = (why: string): CallFailure =>
+  mayHaveRun('task_lost', `the task is lost: ${why}. It was not started again`)
 
-export const INSTANCE_GONE: Failure = lostTask(
+export const INSTANCE_GONE: CallFailure = lostTask(
   'the instance that had it is gone, and the handle is of use only if that comes back',
 )
 
 /** The same for the handle of another caller, so that nobody learns whether a task exists. */
-export const UNKNOWN_TASK: Failure = fail(
+export const UNKNOWN_TASK: CallFailure = notRun(
   'task_lost',
   'no task of yours has this handle: it is mistyped, or the task was lost in a restart. Nothing was sent',
 )

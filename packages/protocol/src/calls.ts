@@ -1,12 +1,12 @@
 /** Calls of tools through a watcher: what its owner offers, and the lines in which `POST /v1/calls` answers (R8 to R11). */
+import { type Attempt, type CallFailure, callFailureIn, mayHaveRun, notRun } from './call-failure.ts'
 import { isJsonObject, type Json, type JsonObject, parseJsonWithin, textsIn } from './canonical-json.ts'
-import { ERRORS, type ErrorCode } from './errors.ts'
 import type { FieldType } from './field-types.ts'
 import type { DeveloperId, EntityId } from './ids.ts'
 import { textAt } from './json-text.ts'
 import { LOGIN_KINDS, LOGIN_LIMITS, type LoginKind } from './logins.ts'
 import { objectAt } from './mcp-message.ts'
-import { type Failure, fail, ok, type Result } from './result.ts'
+import { type Failure, fail, ok } from './result.ts'
 import { sha256 } from './sha256.ts'
 import { base16, utf8 } from './text.ts'
 import { hashOfTools, normalTool, type Tool } from './tools.ts'
@@ -147,12 +147,9 @@ export interface CallResult {
 }
 
 /** An answer is lines of JSON: any number with progress, then one with the result of the tool or a failure. */
-type CallLine = CallProgress | Result<CallResult>
+type CallLine = CallProgress | Attempt<CallResult>
 
-const isCallEnd = (line: CallLine): line is Result<CallResult> => typeof line.ok === 'boolean'
-
-export const failureLine = ({ code, message, details }: Failure): string =>
-  `${JSON.stringify({ error: code, message, details })}\n`
+const isCallEnd = (line: CallLine): line is Attempt<CallResult> => typeof line.ok === 'boolean'
 
 const MESSAGE_CHARS_MAX = 2_000
 
@@ -169,28 +166,18 @@ export const progressIn = ({
       }
     : undefined
 
-export const failureInLine = ({ error, message, details }: JsonObject): Failure | undefined => {
-  if (typeof error !== 'string') return undefined
-  const code = Object.hasOwn(ERRORS, error) ? (error as ErrorCode) : 'call_interrupted'
-  const words = typeof message === 'string' ? cutText(message, MESSAGE_CHARS_MAX) : 'the call failed'
-  return fail(code, words, isJsonObject(details) ? details : undefined)
-}
-
 const parseCallLine = (text: string): CallLine | undefined => {
   const { result, ...rest } = (text !== '' && parseCallJson(text)) || {}
   if (isJsonObject(result)) return ok({ text: textAt(text, 'result') ?? '', value: result, notes: rest })
-  return failureInLine(rest) ?? progressIn(rest)
+  return callFailureIn(rest) ?? progressIn(rest)
 }
 
-/** The details of a refusal after which the node tries another instance: the caller has no session at this one. */
-export const NO_ROOM = { no_room: true } as const
-
-export const MAY_WRITE: Failure = fail(
+export const MAY_WRITE: CallFailure = notRun(
   'forbidden',
   'the tool is not marked as read-only, and was not called; use call_tool',
 )
-export const CALL_BROKE: Failure = fail('call_interrupted', 'the connection broke; the call may have run')
-export const RESULT_TOO_LARGE: Failure = fail(
+export const CALL_BROKE: CallFailure = mayHaveRun('call_interrupted', 'the connection broke; the call may have run')
+export const RESULT_TOO_LARGE: CallFailure = mayHaveRun(
   'payload_too_large',
   `the answer is larger than ${CALL_LIMITS.resultBytesMax / 2 ** 20} MiB; the call may have run`,
 )
@@ -218,9 +205,9 @@ export class Lines {
 export const readCallAnswer = async (
   pieces: AsyncIterable<string>,
   onProgress?: (progress: CallProgress) => void,
-): Promise<Result<CallResult>> => {
+): Promise<Attempt<CallResult>> => {
   const collected = new Lines(CALL_LIMITS.resultBytesMax)
-  let end: Result<CallResult> | undefined
+  let end: Attempt<CallResult> | undefined
   const take = (text: string): void => {
     const line = end === undefined ? parseCallLine(text) : undefined
     if (line !== undefined && isCallEnd(line)) end = line

@@ -1,5 +1,5 @@
 /** Counts the open requests of one kind at an instance, so that no caller can take all places. */
-import { type Failure, fail } from '@rollcall/protocol'
+import { type NotRun, notRun } from '@rollcall/protocol'
 
 export class ConcurrencyLimit {
   readonly #what: string
@@ -14,11 +14,11 @@ export class ConcurrencyLimit {
     this.#max = max
   }
 
-  async run<T>(caller: string, work: () => Promise<T>): Promise<T | Failure> {
+  async run<T>(caller: string, work: () => Promise<T>): Promise<T | NotRun> {
     const hasMost = (this.#byCaller.get(caller) ?? 0) >= this.#perCaller
     if (hasMost || this.#taken >= this.#max) {
       const whose = hasMost ? `this caller has ${this.#perCaller}` : `the instance has ${this.#max}`
-      return fail('rate_limited', `${whose} open ${this.#what}; this one was not sent`)
+      return notRun('rate_limited', `${whose} open ${this.#what}; this one was not sent`)
     }
     this.#count(caller, 1)
     try {

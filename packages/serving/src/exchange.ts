@@ -1,5 +1,5 @@
 /** What the pipeline is given, and the steps in which the two kinds of sessions differ. */
-import type { CallEnvelope, Failure, Frame } from '@rollcall/protocol'
+import type { CallEnvelope, CallFailure, Frame } from '@rollcall/protocol'
 import type { Access } from './logins/access.ts'
 import type { Offer } from './own-address/offered.ts'
 import type { CalledServer, Link } from './sessions/called-server.ts'
@@ -23,7 +23,7 @@ export interface Admitted extends Incoming {
 }
 
 /** `answered`: the last frame is written. */
-export type Served = 'answered' | Failure
+export type Served = 'answered' | CallFailure
 
 export interface Exchange {
   /** Tells the sessions of a caller apart. */

@@ -1,15 +1,36 @@
 /** Says why a request has no response, and whether it may have run. */
 import { reasonOf } from '@rollcall/client'
-import { type Failure, fail, RESULT_TOO_LARGE } from '@rollcall/protocol'
+import {
+  type CallFailure,
+  type Failure,
+  mayHaveRun,
+  type NotRun,
+  notRun,
+  RESULT_TOO_LARGE,
+  withRetry,
+} from '@rollcall/protocol'
 import { BrokenSource, Exited, NotSent, Refused, TooMuch } from '@rollcall/upstream'
 import type { CalledServer } from './sessions/called-server.ts'
 
-export const NOT_APPROVED: Failure = fail(
-  'tool_changed',
-  'the definition of this tool differs from the one that an admin has approved, so it was not called; an admin sees it with `rollcall service approve`',
+/** The instance cannot take the call, and another one may. */
+export const offline = (message: string, details?: Failure['details']): NotRun =>
+  withRetry('other_instance', notRun('agent_offline', message, details))
+
+/** Only one watcher has the login of a caller, so the node asks the others. */
+export const noLogin = (message: string): NotRun => withRetry('login_holder', notRun('login_required', message))
+
+/** Only a refusal with a challenge comes from the server's own check. Otherwise a tool may have passed on that of an API behind it. */
+export const IN_PART = '; the call may have run in part'
+
+export const NOT_APPROVED: NotRun = withRetry(
+  'other_instance',
+  notRun(
+    'tool_changed',
+    'the definition of this tool differs from the one that an admin has approved, so it was not called; an admin sees it with `rollcall service approve`',
+  ),
 )
 
-export const NO_SESSION: Failure = fail('session_ended', 'this session has ended, or is not yours; begin a new one')
+export const NO_SESSION: NotRun = notRun('session_ended', 'this session has ended, or is not yours; begin a new one')
 
 const RUNS_ALREADY =
   'Another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way within a minute after its editor has closed'
@@ -21,36 +42,44 @@ const sentenceOf = (error: unknown): string =>
     'it $&',
   )
 
-export const unusable = (error: unknown): Failure =>
-  error instanceof Refused ? error.failure : fail('agent_offline', `its server cannot be used: ${sentenceOf(error)}`)
+/** For an error from before the call was sent. A server that refuses has then refused only a greeting or a listing. */
+export const unusable = (error: unknown): NotRun => {
+  if (!(error instanceof Refused)) return offline(`its server cannot be used: ${sentenceOf(error)}`)
+  const { failure } = error
+  return failure.ran === 'no' ? failure : notRun(failure.code, failure.message.replace(IN_PART, ''), failure.details)
+}
 
-export const failureOf = (error: unknown): Failure => {
+/** For an error from after the call was given to its channel. */
+export const failureOf = (error: unknown): CallFailure => {
   if (error instanceof TooMuch) return RESULT_TOO_LARGE
-  if (error instanceof NotSent || error instanceof Refused) return unusable(error)
-  return fail('call_interrupted', `the call may have run, but its server gave no result: ${sentenceOf(error)}`)
+  if (error instanceof Refused) return error.failure
+  if (error instanceof NotSent) return unusable(error)
+  return mayHaveRun('call_interrupted', `the call may have run, but its server gave no result: ${sentenceOf(error)}`)
 }
 
 /** For a session that has failed before its first answer. @param hasOthers other sessions of the server are open. */
-export const failedStart = ({ local, target }: CalledServer, hasOthers: boolean, error: unknown): Failure => {
+export const failedStart = ({ local, target }: CalledServer, hasOthers: boolean, error: unknown): NotRun => {
   const failure = unusable(error)
   if (local === undefined || target.isShared === true) return failure
   local.onFailedStart()
   if (!(error instanceof Exited)) return failure
   const message = `its server fails to start: ${sentenceOf(error)}, and its output is in the log of its watcher`
   if (target.callable?.login === 'key')
-    return fail(
-      'login_required',
+    return noLogin(
       `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired. If it is right, its team can find the cause in the log of its watcher`,
     )
   return hasOthers && !(error instanceof BrokenSource)
-    ? fail(failure.code, `${message}. ${RUNS_ALREADY}`, { runs_already: true })
-    : fail(failure.code, message)
+    ? offline(`${message}. ${RUNS_ALREADY}`, { runs_already: true })
+    : offline(message)
 }
 
 export const isHeldByOther = ({ details }: Failure): boolean => details?.runs_already === true
 
 /** The one refusal with which a caller learns that its session is gone. */
-export const lostSession = ({ local }: CalledServer, cause: string): Failure => {
+export const lostSession = ({ local }: CalledServer, cause: string): NotRun => {
   const next = 'The tool was not called; the next call starts a new session'
-  return fail('session_ended', `${local ? 'the process of ' : ''}your session ${cause}, so its state is lost. ${next}`)
+  return notRun(
+    'session_ended',
+    `${local ? 'the process of ' : ''}your session ${cause}, so its state is lost. ${next}`,
+  )
 }

@@ -2,16 +2,18 @@
 import { randomUUID } from 'node:crypto'
 import type { Clock, McpDialect } from '@rollcall/client'
 import {
+  beforeSending,
+  type CallFailure,
   calledTool,
   cutText,
   type DeveloperId,
   type EntityId,
-  type Failure,
   type Frame,
-  fail,
   isListening,
   type JsonObject,
   type LoginRequest,
+  type NotRun,
+  notRun,
   offerDenial,
   ok,
   Permit,
@@ -25,7 +27,7 @@ import { AgentTasks } from './agents/tasks.ts'
 import { ConcurrencyLimit } from './concurrency-limit.ts'
 import { diagnose } from './diagnosis.ts'
 import type { Admitted, Incoming } from './exchange.ts'
-import { NO_SESSION } from './failures.ts'
+import { NO_SESSION, offline } from './failures.ts'
 import { Accounts } from './logins/accounts.ts'
 import type { ServerLogins } from './logins/server-logins.ts'
 import type { LoginStore } from './logins/store.ts'
@@ -81,9 +83,9 @@ export interface ServedEntry {
 const NAME_CHARS_MAX = 200
 /** A restart that takes longer goes on after its answer. */
 const RESTART_ANSWER_MS = 10_000
-const NOT_CALLABLE = fail('forbidden', 'its owner has not made it callable')
-const READS_SECRETS = fail('forbidden', 'its server could read the secrets of its watcher, so it is not offered')
-const PRIVATE_TOOLS = fail('forbidden', 'the server marks its tools as private, and its owner has not published them')
+const NOT_CALLABLE = notRun('forbidden', 'its owner has not made it callable')
+const READS_SECRETS = notRun('forbidden', 'its server could read the secrets of its watcher, so it is not offered')
+const PRIVATE_TOOLS = notRun('forbidden', 'the server marks its tools as private, and its owner has not published them')
 
 export class ServedInstance {
   readonly sessions: SessionPool
@@ -145,7 +147,7 @@ export class ServedInstance {
   }
 
   /** Writes the answer, or returns the failure that ends it. Never rejects. */
-  async serve({ envelope, signal, write }: Incoming): Promise<Failure | undefined> {
+  async serve({ envelope, signal, write }: Incoming): Promise<CallFailure | undefined> {
     const { clock } = this.#host
     const [atMs, startedMs] = [clock.wallMs(), clock.monotonicMs()]
     let last: Frame | undefined
@@ -189,7 +191,7 @@ export class ServedInstance {
     )
   }
 
-  #admit({ envelope, signal, write }: Incoming): Admitted | Failure {
+  #admit({ envelope, signal, write }: Incoming): Admitted | CallFailure {
     const { message, teams, permit: given } = envelope
     const first = this.#offered()
     if ('code' in first) return first
@@ -200,9 +202,9 @@ export class ServedInstance {
       offerDenial(first.callable, tool, teams) ??
       // The watcher answers all other requests for an agent by itself.
       (isAgent && tool === undefined ? undefined : access?.refusal)
-    if (denial !== undefined) return denial
+    if (denial !== undefined) return beforeSending(denial)
     const trouble = this.#trouble(first)
-    if (trouble !== undefined) return pinnedId(envelope) ? NO_SESSION : fail('agent_offline', trouble)
+    if (trouble !== undefined) return pinnedId(envelope) ? NO_SESSION : offline(trouble)
     const server = this.#server(isAgent)
     const { agent } = server
     const permit = agent && given?.approved ? permitOfAgent(given.approved, agent.tools()) : given && new Permit(given)
@@ -220,7 +222,7 @@ export class ServedInstance {
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */
-  #offered(): Offer | Failure {
+  #offered(): Offer | NotRun {
     const target = this.#entry.target()
     if (target.callable === undefined || !this.#entry.isOffered()) return NOT_CALLABLE
     if (this.#entry.readsSecrets()) return READS_SECRETS

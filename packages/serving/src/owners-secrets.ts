@@ -8,7 +8,7 @@ export const withoutOwnersSecrets = (text: string, target: ServedTarget): string
   return withoutAddress(hideSecrets(text, [...secrets, ...namedSecrets(command, env)]), target)
 }
 
-export const published = (failure: Failure, target: ServedTarget): Failure => ({
+export const published = <F extends Failure>(failure: F, target: ServedTarget): F => ({
   ...failure,
   message: publishable(withoutOwnersSecrets(failure.message, target), target),
 })

@@ -1,6 +1,14 @@
 /** The path of every request through a watcher: admission, session, limits, approval, the exchange with the server, and recovery. */
 import { reasonOf } from '@rollcall/client'
-import { type CallEnvelope, calledTool, type Failure, fail, isListening, isRequest, NO_ROOM } from '@rollcall/protocol'
+import {
+  type CallEnvelope,
+  type CallFailure,
+  calledTool,
+  isListening,
+  isRequest,
+  notRun,
+  withRetry,
+} from '@rollcall/protocol'
 import { following, NotSent, Refused, Unreachable, untilAborted } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
 import { ConcurrencyLimit } from './concurrency-limit.ts'
@@ -17,7 +25,7 @@ import { Silent } from './tool-calls/session-tools.ts'
 import { ToolExchange } from './tool-calls/tool-exchange.ts'
 
 const PASSED_MAX = 10_000
-const AT_OTHER = fail('rate_limited', 'this caller has its session at another instance')
+const AT_OTHER = notRun('rate_limited', 'this caller has its session at another instance')
 
 /** The id by which a client has named its session. No other session, and no other instance, can serve that request. */
 export const pinnedId = ({ session }: CallEnvelope): string | undefined =>
@@ -37,7 +45,7 @@ const basisOf = ({ envelope, access, server }: Admitted): SessionBasis => ({
 
 export class Pipeline {
   readonly #sessions: SessionPool
-  readonly #admit: (incoming: Incoming) => Admitted | Failure
+  readonly #admit: (incoming: Incoming) => Admitted | CallFailure
   /** Answers and cancellations have a limit of their own, because the calls wait for them. */
   readonly #limits = {
     calls: new ConcurrencyLimit('calls', 128, 256),
@@ -47,7 +55,7 @@ export class Pipeline {
   /** When each caller was last passed to another instance. It must stay there, also when there is room here again. */
   readonly #passed = new LruMap<string, number>(PASSED_MAX)
 
-  constructor(sessions: SessionPool, admit: (incoming: Incoming) => Admitted | Failure) {
+  constructor(sessions: SessionPool, admit: (incoming: Incoming) => Admitted | CallFailure) {
     this.#sessions = sessions
     this.#admit = admit
   }
@@ -66,7 +74,7 @@ export class Pipeline {
     const served =
       this.#withoutServer(request, exchange, key, found) ?? (await this.#limited(request, exchange, key, found))
     if (served === 'answered') return served
-    if (served.code === 'agent_offline' && !signal.aborted && mayRepeat()) {
+    if (served.retry === 'other_instance' && !signal.aborted && mayRepeat()) {
       // A server over HTTP that has restarted has forgotten its sessions.
       const isLost = found?.isOpen === false
       if (isLost || (isHeldByOther(served) && this.#sessions.endAbandoned(caller)))
@@ -106,9 +114,9 @@ export class Pipeline {
     }
     const served = wasPassed ? AT_OTHER : await this.#limits[kind].run(caller, work)
     const isFree = found === undefined || found.link?.channel.isStateful === false
-    if (served === 'answered' || served.code !== 'rate_limited' || !isFree) return served
+    if (served === 'answered' || served.ran !== 'no' || served.code !== 'rate_limited' || !isFree) return served
     if (hasOthers) this.#passed.set(key, nowMs)
-    return { ...served, details: NO_ROOM }
+    return withRetry('other_then_same', served)
   }
 
   async #inSession(request: Admitted, exchange: Exchange, session: Session): Promise<Served> {
@@ -139,8 +147,9 @@ export class Pipeline {
         !session.link.channel.isPipe &&
         session.state.hasRun &&
         error instanceof Refused &&
-        error.failure.details?.was_sent
-      if (error instanceof Refused && !mayBeSession) return error.failure
+        error.failure.code === 'login_required' &&
+        error.failure.ran === 'maybe'
+      if (error instanceof Refused && !mayBeSession) return isSent ? error.failure : unusable(error)
       if (isSent && !(error instanceof NotSent)) return failureOf(cause)
       giveUp(session, session.link, error)
       return unusable(new NotSent(reasonOf(error)))

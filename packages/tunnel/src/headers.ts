@@ -1,15 +1,6 @@
 /** Headers of a call inside a tunnel (R4). */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, OutgoingMessage } from 'node:http'
-import {
-  type CallerRights,
-  cutText,
-  ERRORS,
-  type ErrorCode,
-  type Failure,
-  fail,
-  isJsonObject,
-  parseJsonObject,
-} from '@rollcall/protocol'
+import { type CallerRights, type CallFailure, callFailureIn, parseJsonObject } from '@rollcall/protocol'
 
 export const HEADER = {
   /** Id of the entity that is called. */
@@ -72,19 +63,15 @@ export const flushHead = (message: OutgoingMessage): void => void message.write(
 /** Servers that follow CGI read `_` in a name as `-`. */
 export const isOwnHeader = (name: string): boolean => /^rollcall[^a-z0-9]/.test(name)
 
-export const encodeFailure = ({ code, message, details }: Failure): string =>
-  Buffer.from(JSON.stringify({ code, message, details })).toString('base64')
+export const encodeFailure = ({ code, message, details, ran, retry }: CallFailure): string =>
+  Buffer.from(JSON.stringify({ code, message, details, ran, retry })).toString('base64')
 
 const MESSAGE_CHARS_MAX = 500
 
 /** Returns the failure in the headers of an answer; undefined for an answer of the agent. */
-export const failureIn = (headers: IncomingHttpHeaders): Failure | undefined => {
+export const failureIn = (headers: IncomingHttpHeaders): CallFailure | undefined => {
   const text = headers[HEADER.error]
   if (text === undefined) return undefined
-  const { code, message, details } = parseJsonObject(Buffer.from(String(text), 'base64').toString()) ?? {}
-  return fail(
-    typeof code === 'string' && Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'call_interrupted',
-    typeof message === 'string' ? cutText(message, MESSAGE_CHARS_MAX) : 'the call failed',
-    details !== undefined && isJsonObject(details) ? details : undefined,
-  )
+  const fields = parseJsonObject(Buffer.from(String(text), 'base64').toString()) ?? {}
+  return callFailureIn({ ...fields, error: String(fields.code) }, MESSAGE_CHARS_MAX)
 }

@@ -5,7 +5,7 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2'
 import type { Duplex } from 'node:stream'
-import { ERRORS, type Failure } from '@rollcall/protocol'
+import { type CallFailure, ERRORS } from '@rollcall/protocol'
 import { encodeFailure, HEADER } from './headers.ts'
 import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
 
@@ -64,7 +64,7 @@ export const canRespond = (stream: ServerHttp2Stream): boolean =>
 export const cut = (stream: ServerHttp2Stream): void => void stream.destroy(RESET)
 
 /** Answers with a failure, or cuts an answer that has begun. */
-export const refuse = (stream: ServerHttp2Stream, failure: Failure): void => {
+export const refuse = (stream: ServerHttp2Stream, failure: CallFailure): void => {
   if (!canRespond(stream)) return cut(stream)
   stream.respond({ ':status': ERRORS[failure.code].http, [HEADER.error]: encodeFailure(failure) }, { endStream: true })
   stream.resume()

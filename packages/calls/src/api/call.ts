@@ -47,7 +47,8 @@ export const callRoute = (tools: Tools): Route =>
     }),
     docs: {
       summary: 'Call a tool, at most once',
-      description: 'Requires a token with the scope call. Closing the connection cancels the call.',
+      description:
+        'Requires a token with the scope call. Closing the connection cancels the call. Each error, also in a stream, says in ran whether the call may have run.',
       tag: 'search',
       responses: {
         200: Type.Object({

@@ -1,6 +1,6 @@
 /** The addresses at which people connect their accounts, and the refusal that names one (R15). */
 import { type CatalogService, type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
-import { CALLBACK_PATH, cutText, type Failure, fail, quoteText, type Result } from '@rollcall/protocol'
+import { beforeSending, CALLBACK_PATH, cutText, type Failure, fail, quoteText, type Result } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 
@@ -44,7 +44,7 @@ export const withLoginLink = <R extends Result<unknown>>(
     isShared
       ? `A member of its team can open ${url} or run \`rollcall login ${title}\``
       : `To connect as ${who}, open ${url} or run \`rollcall login ${title}\` with the same token`,
-    result.details?.was_sent === true ? undefined : 'Then repeat the call, which has not run',
+    beforeSending(result).ran === 'no' && 'Then repeat the call, which has not run',
   ]
   return fail(result.code, sentences.filter(Boolean).join('. '), { ...result.details, url, caller: caller.subject })
 }

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { CatalogService, EntityView, Principal, Registry, RequestContext, RulePlan } from '@rollcall/core'
-import { type Failure, fail, ok, type Result, type RuleKey } from '@rollcall/protocol'
+import { type Failure, fail, notRun, ok, type Result, type RuleKey, withRetry } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { lastingSubjectOf } from './ended.ts'
 
@@ -13,7 +13,10 @@ export interface Account {
   readonly service: CatalogService
 }
 
-export const REPLACED = fail('login_required', 'you have not connected your account at a watcher that answers')
+export const REPLACED = withRetry(
+  'login_holder',
+  notRun('login_required', 'you have not connected your account at a watcher that answers'),
+)
 
 const keyOf = (registry: Registry, { caller, service }: Account): RuleKey => ({
   kind: 'account',

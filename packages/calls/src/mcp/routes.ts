@@ -1,6 +1,7 @@
 /** `POST /mcp`: tools with which language models find agents and call tools (Model Context Protocol over HTTP). */
 
 import { randomUUID } from 'node:crypto'
+import { Ran } from '@rollcall/answers'
 import { ANONYMOUS, allows } from '@rollcall/core'
 import { bodyText, type Input, jsonAnswer, readDenial, scopeDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
@@ -51,7 +52,16 @@ export const modelOf = ({ context, request }: Pick<Call, 'context' | 'request'>)
 export const JsonRpcMessage = Type.Object({}, { additionalProperties: true, description: 'A JSON-RPC message.' })
 export const JsonRpcError = Type.Object({
   jsonrpc: Type.String(),
-  error: Type.Object({ code: Type.Integer(), message: Type.String() }),
+  error: Type.Object({
+    code: Type.Integer(),
+    message: Type.String(),
+    data: Type.Optional(
+      Type.Object({
+        error: Type.Optional(Type.String({ description: 'The error code of rollcall.' })),
+        ran: Type.Optional(Ran),
+      }),
+    ),
+  }),
 })
 const oneMessage: Input<string> = {
   schema: () => JsonRpcMessage,

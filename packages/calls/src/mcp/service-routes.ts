@@ -2,21 +2,25 @@
 import { bodyText, field, type Input, inPath, jsonAnswer, retryAfterSeconds } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
+  beforeSending,
+  type CallFailure,
   calledTool,
   carriedRequestHeaders,
   ERRORS,
   errorTo,
-  type Failure,
   fail,
   isRequest,
   isStateless,
   type McpMessage,
+  mayHaveRun,
+  notRun,
   ok,
   parseMcpMessage,
   quoteText,
   type Result,
   RPC_CODE,
   responseTo,
+  reworded,
   traceIn,
   unclearRequest,
 } from '@rollcall/protocol'
@@ -76,7 +80,7 @@ const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): P
   const message = body === undefined ? undefined : parseMcpMessage(body)
   const headers = carriedRequestHeaders(request.headers)
   const unclear = verb === 'POST' && message === undefined ? NO_MESSAGE : unclearRequest({ message, headers })
-  if (unclear !== undefined) return refuse(call, message, unclear)
+  if (unclear !== undefined) return refuse(call, message, beforeSending(unclear))
   const [service] = context.registry.catalog.resolve({ handle: params.team.toLowerCase(), name: params.name }).services
   const title = `${params.team}/${params.name}`
   const viewer = modelOf(call)
@@ -89,24 +93,27 @@ const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): P
       viewer.sees === 'usable'
         ? `no service that you may use now has the name ${quoteText(title)}`
         : `no service has the name ${quoteText(title)}; \`rollcall ls\` shows the names`
-    return refuse(call, message, fail('service_not_found', words))
+    return refuse(call, message, notRun('service_not_found', words))
   }
   const reached = unlessRebound(context.registry, params.name, service)
-  if (!reached.ok) return refuse(call, message, reached)
+  if (!reached.ok) return refuse(call, message, beforeSending(reached))
   const session = { kind: 'client', id: request.headers['mcp-session-id']?.toString() } as const
   const sent = await calls.send(
     { session, verb, headers, message, onFrame: (one) => client.write(one), ...asker },
     service,
   )
-  const result = sent.ok || name === undefined ? sent : concealed(context.registry, viewer, ok({ service, name }), sent)
+  const result =
+    sent.ok || name === undefined
+      ? sent
+      : reworded(sent, concealed(context.registry, viewer, ok({ service, name }), sent))
   if (!client.hasBegun)
-    return refuse(call, message, result.ok ? fail('call_interrupted', 'the answer is empty') : result)
+    return refuse(call, message, result.ok ? mayHaveRun('call_interrupted', 'the answer is empty') : result)
   const isAwaited = message !== undefined && isRequest(message) && message.method !== 'subscriptions/listen'
   client.end(result.ok || !isAwaited ? undefined : errorOf(message, result))
   return ok(undefined)
 }
 
-const errorOf = (message: McpMessage | undefined, { code, message: words, details }: Failure): string => {
+const errorOf = (message: McpMessage | undefined, { code, message: words, details, ran }: CallFailure): string => {
   // A model can correct these, and many editors show it only the errors that come as a result.
   if (message?.method === 'tools/call' && ['validation_failed', 'task_lost', 'login_required'].includes(code)) {
     const result = { content: [{ type: 'text', text: `${code}: ${words}` }], isError: true }
@@ -118,11 +125,15 @@ const errorOf = (message: McpMessage | undefined, { code, message: words, detail
   }
   const invalid = details?.header === undefined ? RPC_CODE.invalidRequest : RPC_CODE.headerMismatch
   const number = code === 'malformed' ? invalid : code === 'forbidden' ? RPC_CODE.invalidParams : RPC_CODE.internal
-  return errorTo(message, number, `${code}: ${words}`, { error: code })
+  return errorTo(message, number, `${code}: ${words}`, { error: code, ran })
 }
 
 /** Within a conversation, a failure is the response to its request, because many clients give up a server after an HTTP error. */
-const refuse = ({ request, reply }: ServiceCall, message: McpMessage | undefined, failure: Failure): Result<string> => {
+const refuse = (
+  { request, reply }: ServiceCall,
+  message: McpMessage | undefined,
+  failure: CallFailure,
+): Result<string> => {
   const isWithin =
     message !== undefined && isRequest(message) && !/^(?:initialize|server\/discover)$/.test(message.method ?? '')
   // This status makes a client begin a new session.

@@ -5,6 +5,8 @@ import type { Registry } from '@rollcall/core'
 import { followRenewals } from '@rollcall/http'
 import type { RelayedAnswer } from '@rollcall/module'
 import {
+  type Attempt,
+  beforeSending,
   type EntityId,
   type Failure,
   fail,
@@ -126,12 +128,12 @@ export class Relay {
     return this.#directory.nodeOf(tunnel) !== undefined
   }
 
-  /** Sends the request once, and returns the body of the answer. After `agent_offline`, nothing was sent. */
-  async send(tunnel: EntityId, { path, caller, text, signal, isEndless }: WatcherRequest): Promise<Result<Readable>> {
+  /** Sends the request once, and returns the body of the answer. */
+  async send(tunnel: EntityId, { path, caller, text, signal, isEndless }: WatcherRequest): Promise<Attempt<Readable>> {
     const node = this.#directory.nodeOf(tunnel)
     if (node === undefined) return NOT_CONNECTED
     const share = this.#callers.enter(caller)
-    if (!share.ok) return share
+    if (!share.ok) return beforeSending(share)
     const headers = {
       ':method': 'POST',
       ':path': path,

@@ -1,14 +1,15 @@
 /** Reads the answer of a watcher. The node parses the line of each frame, and leaves the body as it is. */
 import { partOfHeap } from '@rollcall/http'
 import {
+  type Attempt,
   asOneLine,
   CALL_BROKE,
   CALL_LIMITS,
   CALL_OUTCOMES,
   type CallOutcome,
+  callFailureIn,
   carriedAnswerHeaders,
   type Frame,
-  failureInLine,
   type JsonObject,
   objectAt,
   ok,
@@ -16,7 +17,6 @@ import {
   progressIn,
   RESULT_LINKS_MAX,
   RESULT_TOO_LARGE,
-  type Result,
   textsIn,
 } from '@rollcall/protocol'
 
@@ -60,13 +60,13 @@ export class FrameReader {
   #heldBytes = 0
 
   /** Reads an answer to its end. Never rejects. */
-  async read(chunks: AsyncIterable<Buffer>, onFrame: OnFrame): Promise<Result<CallOutcome>> {
+  async read(chunks: AsyncIterable<Buffer>, onFrame: OnFrame): Promise<Attempt<CallOutcome>> {
     const splitter = new FrameSplitter()
-    let [end, held]: [Result<CallOutcome> | undefined, number] = [undefined, 0]
+    let [end, held]: [Attempt<CallOutcome> | undefined, number] = [undefined, 0]
     try {
       for await (const chunk of chunks) {
         for (const [line, body] of splitter.push(chunk)) {
-          end ??= failureInLine(line)
+          end ??= callFailureIn(line)
           if (end !== undefined) break
           const frame = frameIn(line, body)
           end = frame.outcome && ok(frame.outcome)

@@ -1,18 +1,21 @@
 /** Puts one MCP message into an envelope, sends that to an instance, and passes the frames of the answer on (R9). */
 import type { CatalogService, EntityView } from '@rollcall/core'
 import {
+  type Attempt,
+  beforeSending,
   type CallEnvelope,
   type CallOutcome,
   ENVELOPE_PATH,
   type Failure,
-  fail,
   formatEnvelope,
   isListening,
   isReadOnly,
   MAY_WRITE,
+  notRun,
   ok,
   Permit,
-  type Result,
+  reworded,
+  withoutRetry,
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { asksForLogin, withLoginLink } from '../logins/links.ts'
@@ -23,13 +26,13 @@ import { isFree, NOT_APPROVED, permitAt } from '../rules/verdict.ts'
 import { cachedFingerprint } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
-import { type Dispatcher, whyNotRun } from './dispatch.ts'
+import type { Dispatcher } from './dispatch.ts'
 import { FrameReader } from './frames.ts'
 import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
 const SESSION = /^([0-9a-f]{32})\.([\w-]{1,64})$/
-const GONE = fail('session_ended', 'the instance that held this session is gone; begin a new one')
+const GONE = notRun('session_ended', 'the instance that held this session is gone; begin a new one')
 const OTHER_ACCOUNT = 'you have replaced or ended the login with which this began; begin again'
 
 export class CallSender {
@@ -42,8 +45,8 @@ export class CallSender {
     this.#dispatcher = dispatcher
   }
 
-  /** The reason of `call.signal` must be a failure. */
-  async send(call: McpCall, service: CatalogService): Promise<Result<CallOutcome>> {
+  /** The reason of `call.signal` must be a `CallFailure`. */
+  async send(call: McpCall, service: CatalogService): Promise<Attempt<CallOutcome>> {
     const { registry } = this.#host
     const { caller, session, message, signal } = call
     const id = session.kind === 'client' ? session.id : undefined
@@ -60,30 +63,30 @@ export class CallSender {
       },
       send: (choice, hasOthers) =>
         isReplacedAt(registry, { caller, service }, choice.entity)
-          ? Promise.resolve(pin ? fail(pin.gone.code, OTHER_ACCOUNT) : REPLACED)
+          ? Promise.resolve(pin ? notRun(pin.gone.code, OTHER_ACCOUNT) : REPLACED)
           : this.#sendTo(choice, call, hasOthers),
     })
     if (result.ok || result.code !== 'login_required')
       return unlessGone(registry, this.#dispatcher, { service, pin }, result)
-    const refusal = withLoginLink(this.#host, this.#dispatcher, { caller, service }, result)
+    const refusal = reworded(result, withLoginLink(this.#host, this.#dispatcher, { caller, service }, result))
     const answer = message && standIn(registry, { caller, service, message }, refusal)
     if (!answer) return refusal
     await call.onFrame(answer)
     return ok('ok')
   }
 
-  async #sendTo(choice: Choice, call: McpCall, hasOthers: boolean): Promise<Result<CallOutcome>> {
+  async #sendTo(choice: Choice, call: McpCall, hasOthers: boolean): Promise<Attempt<CallOutcome>> {
     const [{ entity }, { verb, headers, message, callId }] = [choice, call]
     const terms = this.#termsAt(choice, call)
-    if ('code' in terms) return terms
+    if ('code' in terms) return beforeSending(terms)
     const who = callerFields(this.#host.registry, call.caller)
     const envelope = { instance: entity.id, hasOthers, callId, verb, headers, message, ...who, ...terms }
     const result = await this.#exchange(entity, envelope, call)
-    if (result.ok || call.signal.aborted || whyNotRun(result) === undefined) call.onServed?.(entity)
+    if (result.ok || call.signal.aborted || result.retry === undefined) call.onServed?.(entity)
     return result
   }
 
-  async #exchange(entity: EntityView, envelope: CallEnvelope, call: McpCall): Promise<Result<CallOutcome>> {
+  async #exchange(entity: EntityView, envelope: CallEnvelope, call: McpCall): Promise<Attempt<CallOutcome>> {
     const text = formatEnvelope(envelope)
     const request = {
       path: ENVELOPE_PATH,
@@ -102,7 +105,7 @@ export class CallSender {
       return call.onFrame({ ...frame, head: { ...head, session: `${entity.id.slice(-32)}.${head.session}` } })
     })
     // An answer that has begun cannot be replaced by that of another instance.
-    return !result.ok && hasBegun && result.code === 'agent_offline' ? fail('call_interrupted', result.message) : result
+    return !result.ok && hasBegun ? withoutRetry(result) : result
   }
 
   /** Returns what the caller may use at this instance, and in which session. */

@@ -1,4 +1,4 @@
-/** Checks the four claims from outside: by what callers ask, what leaves a node, and what servers run. */
+/** Checks the five claims from outside: by what callers ask, what leaves a node, and what servers run. */
 export class Claims {
   violations = []
   /** By id. */
@@ -10,7 +10,7 @@ export class Claims {
   }
 
   onAsked(asked) {
-    const call = { id: `call-${this.calls.size}`, ...asked, runs: 0, replaced: new Set(this.#replaced) }
+    const call = { id: `call-${this.calls.size}`, ...asked, runs: 0, tries: [], replaced: new Set(this.#replaced) }
     this.calls.set(call.id, call)
     return call
   }
@@ -34,13 +34,25 @@ export class Claims {
     if (call.isForbidden) this.fail('rule', `${id} ran against a rule that its node knew`)
   }
 
+  /** Takes each try of a call. */
+  onTry(call, { ok, code, ran }) {
+    call.tries.push(ok ? 'ok' : `${code} ${ran}`)
+    if (!ok && ran !== 'no' && ran !== 'maybe')
+      this.fail('ran', `${code} of ${call.id} does not say whether it has run`)
+  }
+
   onAnswer(call, outcome, body) {
     call.outcome = outcome
-    if (outcome === 'ok' && !body.includes(`"${call.id}"`)) this.fail('answer', `${call.id} got ${body}`)
+    // At its own address, the error of a server is its answer.
+    if (outcome === 'ok' && !call.hasFault && !body.includes(`"${call.id}"`))
+      this.fail('answer', `${call.id} got ${body}`)
   }
 
   onEnd() {
-    for (const { id, outcome } of this.calls.values())
+    for (const { id, outcome, runs, tries } of this.calls.values()) {
       if (outcome === undefined) this.fail('answer', `${id} got no answer`)
+      // Only now is it certain that no request is still on its way to a server.
+      else if (runs > 0 && tries.at(-1).endsWith(' no')) this.fail('ran', `${id} has run, and got ${tries}`)
+    }
   }
 }

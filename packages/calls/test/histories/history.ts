@@ -1,5 +1,5 @@
 /** One seeded history: three people call two services through two nodes and two watchers, while all of these fail. */
-import { OWNER_PATHS, parseMcpMessage } from '@rollcall/protocol'
+import { notRun, OWNER_PATHS, parseMcpMessage } from '@rollcall/protocol'
 import { ManualClock, SeededRandom } from '@rollcall/testkit'
 import { Claims } from './claims.ts'
 import { Node, serviceOf } from './node.ts'
@@ -14,8 +14,6 @@ const CALLERS = [TEAM, 'support', 'support'].map((team, at) => ({
   teams: [team],
 }))
 const RULES = [{}, {}, {}, { disabled: 'pay' }, { disabled: 'refund' }, { disabled: '' }, { only: TEAM }]
-/** These promise that the call has not run, so its caller repeats it. */
-const NOT_RUN = ['agent_offline', 'session_ended', 'forbidden', 'login_required', 'rate_limited', 'tool_changed']
 const GREETING = { protocolVersion: '2025-11-25', capabilities: {}, clientInfo: { name: 'editor', version: '1' } }
 
 const worldOf = (seed) => {
@@ -75,7 +73,7 @@ const atOwnAddress = async (world, { id, caller, service, tool, signal }) => {
     return world.pick(world.nodes).ask(({ calls }) => calls.send(call, serviceOf(service)))
   }
   if (session === undefined) await send('initialize', GREETING)
-  if (session === undefined) return { result: { code: 'agent_offline' } }
+  if (session === undefined) return { result: notRun('agent_offline', 'no session has begun') }
   world.editors.set(editor, session)
   const result = await send('tools/call', { name: tool, arguments: { call: id } })
   if (result.code === 'session_ended') world.editors.delete(editor)
@@ -88,15 +86,15 @@ const call = async (world) => {
   const asked = claims.onAsked({
     caller: pick(CALLERS),
     service: pick(SERVICES),
-    tool: pick(TOOLS).name,
+    tool: world.random.below(30) === 0 ? 'unknown' : pick(TOOLS).name,
     signal: leaving.signal,
     entrance: entrance.name,
   })
   if (world.random.below(20) === 0) void world.pause(500).then(() => leaving.abort())
   for (let tries = 1; ; tries++) {
     const { result, body } = await entrance(world, asked)
-    const mayRepeat = NOT_RUN.includes(result.code) && result.details?.was_sent !== true
-    if (!mayRepeat || tries === 3) return claims.onAnswer(asked, result.code ?? 'ok', body)
+    claims.onTry(asked, result)
+    if (result.ran !== 'no' || tries === 3) return claims.onAnswer(asked, result.code ?? 'ok', body)
     await world.pause(1_000)
   }
 }

@@ -1,9 +1,10 @@
 /** The real calls of a node, above a registry that only holds the instances and the rules. The simulator tests the real one. */
-import { fail, ok } from '@rollcall/protocol'
+import { mayHaveRun, ok } from '@rollcall/protocol'
 import { Calls } from '../../src/calls.ts'
 import { Connections } from '../../src/logins/connections.ts'
 import { tunnelOf } from '../../src/offer.ts'
 import { answerPeer } from '../../src/peers.ts'
+import { NOT_CONNECTED } from '../../src/relay/calls/call.ts'
 import { Dispatcher } from '../../src/sending/dispatch.ts'
 import { ToolCalls } from '../../src/tool-calls.ts'
 import { TEAM } from './watcher.ts'
@@ -61,13 +62,13 @@ export class Node {
 
   restart() {
     const world = this.#world
-    this.#run?.kill(fail('call_interrupted', 'the node was killed'))
+    this.#run?.kill(mayHaveRun('call_interrupted', 'the node was killed'))
     for (const watcher of world.watchers) watcher.breakRequests(this)
     const run = {}
     const watcherOf = (tunnel) => world.watchers.find(({ entities }) => entities.map(tunnelOf).includes(tunnel))
     const has = (tunnel) => this.#run === run && watcherOf(tunnel).isConnected
     const send = async (tunnel, request) => {
-      if (!has(tunnel)) return fail('agent_offline', 'no tunnel')
+      if (!has(tunnel)) return NOT_CONNECTED
       world.claims.onSent(/call-\d+/.exec(request.text)?.[0], this.#known)
       return ok(watcherOf(tunnel).take(this, request))
     }

@@ -15,6 +15,21 @@ const RESULTS = {
   'tools/list': { tools: TOOLS },
 }
 
+const RESPONSE_FAULTS = [
+  { error: { code: -32602, message: 'invalid customer' } },
+  { result: { resultType: 'input_required' } },
+]
+/** A tool can pass on the status of an API behind it, after a part of its work. */
+const STATUS_FAULTS = [401, 403, 429, 500, 503, 202]
+
+/** Now and then returns one of the faults, for a call that the server has begun to run. */
+const faultFor = (world, text, faults) => {
+  const call = world.claims.calls.get(JSON.parse(text).params?.arguments?.call)
+  if (call === undefined || world.random.below(12) > 0) return undefined
+  call.hasFault = true
+  return world.pick(faults)
+}
+
 /** Returns the response to a request, and undefined for other messages. */
 const answerOf = async (world, account, text) => {
   const { id, method, params } = JSON.parse(text)
@@ -22,7 +37,7 @@ const answerOf = async (world, account, text) => {
   if (method === 'tools/call') world.claims.onRun(params.arguments.call, account)
   await world.pause(method === 'tools/call' ? 1_500 : 50)
   const result = RESULTS[method] ?? { content: [{ type: 'text', text: params?.arguments?.call }] }
-  return JSON.stringify({ jsonrpc: '2.0', id, result })
+  return JSON.stringify({ jsonrpc: '2.0', id, ...(faultFor(world, text, RESPONSE_FAULTS) ?? { result }) })
 }
 
 const responseOf = (statusCode, text, session) => {
@@ -42,6 +57,8 @@ export const httpServer = (world) => {
     if (method === 'DELETE') accounts.delete(session)
     if (method !== 'POST') return responseOf(method === 'GET' ? 405 : 200)
     const answer = await answerOf(world, accounts.get(session), body)
+    const status = faultFor(world, body, STATUS_FAULTS)
+    if (status !== undefined) return responseOf(status, '', session)
     return responseOf(answer ? 200 : 202, answer, session)
   }
   return {

@@ -5,21 +5,23 @@
 import { randomUUID } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import {
+  type Attempt,
+  type CallFailure,
   changedMessage,
   errorIn,
   errorTo,
   type Failure,
-  fail,
   isRequest,
   isStateless,
   type JsonObject,
   MCP_META,
   type McpMessage,
+  mayHaveRun,
   mcpHeaderOf,
+  notRun,
   objectAt,
   ok,
   parseMcpMessage,
-  type Result,
   RPC_CODE,
   responseTo,
   textAt,
@@ -40,7 +42,7 @@ export interface BridgeInit {
 
 const OPEN_MAX = 1_000
 const REMEMBERED_MAX = 10_000
-const TOO_MANY = fail('rate_limited', `${OPEN_MAX} messages of this editor are under way, so this one was not sent`)
+const TOO_MANY = notRun('rate_limited', `${OPEN_MAX} messages of this editor are under way, so this one was not sent`)
 const TOOLS_CHANGED = '{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}'
 
 export class Bridge {
@@ -54,7 +56,7 @@ export class Bridge {
   /** Of the tools that want arguments repeated in headers. */
   readonly #schemas = new LruMap<string, JsonObject>(REMEMBERED_MAX)
   #session: Session
-  #renewal: Promise<Result<Session>> | undefined
+  #renewal: Promise<Attempt<Session>> | undefined
   /** The session in which the last tool has run. Once that has ended, one call fails to say so. */
   #used: Session | undefined
   /** Separate requests can overtake each other, so each message waits for the handshake and the notifications before it. */
@@ -76,7 +78,9 @@ export class Bridge {
       )
     if (this.#running.size >= OPEN_MAX) return void this.#fail(message, TOO_MANY)
     const work = this.#carry(message)
-      .catch((error: unknown) => this.#fail(message, fail('internal_error', Object(error).message ?? String(error))))
+      .catch((error: unknown) =>
+        this.#fail(message, mayHaveRun('internal_error', Object(error).message ?? String(error))),
+      )
       .finally(() => this.#running.delete(work))
     this.#running.add(work)
     const isAwaited = isRequest(message) ? message.method === 'initialize' : message.method !== undefined
@@ -135,7 +139,7 @@ export class Bridge {
   }
 
   /** A request that has met a lost session has not run. It goes to a new one, unless it is a call that may count on the old state. */
-  async #ask(request: McpMessage, signal: AbortSignal, mayRepeat = true): Promise<Result<McpMessage>> {
+  async #ask(request: McpMessage, signal: AbortSignal, mayRepeat = true): Promise<Attempt<McpMessage>> {
     const isCall = request.method === 'tools/call'
     if (request.method === 'initialize' && this.#setUp.size > 0) this.#beginAnew()
     const used = isCall ? this.#used : undefined
@@ -144,21 +148,21 @@ export class Bridge {
     if (!current.ok) return current
     const session = current.value
     const result = await session.ask(request, this.#headersOf(request), signal)
-    if (result.ok || result.code !== 'session_ended') {
-      if (isCall && (result.ok || result.code === 'call_interrupted')) this.#used = session
+    if (result.ok || result.ran !== 'no' || result.code !== 'session_ended') {
+      if (isCall && (result.ok || result.ran === 'maybe')) this.#used = session
       return result
     }
     if (used === session) return this.#tellLoss(session)
     return mayRepeat ? this.#ask(request, signal, false) : result
   }
 
-  #tellLoss(session: Session): Failure {
+  #tellLoss(session: Session): CallFailure {
     if (this.#used === session) this.#used = undefined
     const next = 'This call has not run. If you repeat it, it runs in a new session'
-    return fail('session_ended', `the server has lost the state of your earlier calls (${session.loss}). ${next}`)
+    return notRun('session_ended', `the server has lost the state of your earlier calls (${session.loss}). ${next}`)
   }
 
-  #current(): Promise<Result<Session>> {
+  #current(): Promise<Attempt<Session>> {
     if (this.#session.loss === undefined) return Promise.resolve(ok(this.#session))
     this.#renewal ??= this.#renew(this.#session).finally(() => {
       this.#renewal = undefined
@@ -166,7 +170,7 @@ export class Bridge {
     return this.#renewal
   }
 
-  async #renew(lost: Session): Promise<Result<Session>> {
+  async #renew(lost: Session): Promise<Attempt<Session>> {
     const [session, { signal }] = [this.#newSession(), this.#stopping]
     for (const message of this.#setUp.values()) {
       const sent = await (isRequest(message) ? session.ask(message, {}, signal) : session.tell(message, signal))
@@ -174,7 +178,7 @@ export class Bridge {
       if (sent.ok && !refusal) continue
       await session.close(true)
       const cause = refusal ? refusal.message : (sent as Failure).message
-      return fail('agent_offline', `the session has ended, and no new one has begun, so nothing has run: ${cause}`)
+      return notRun('agent_offline', `the session has ended, and no new one has begun, so nothing has run: ${cause}`)
     }
     this.#session = session
     void session.listen()
@@ -229,7 +233,7 @@ export class Bridge {
   }
 
   /** Many editors show a model only the errors that come as the result of a tool. */
-  async #fail(message: McpMessage, { code, message: words }: Failure): Promise<void> {
+  async #fail(message: McpMessage, { code, message: words, ran }: CallFailure): Promise<void> {
     const text = `${code}: ${words}`
     if (!this.#stopping.signal.aborted) this.#init.log(`${message.method ?? 'a response'} failed: ${text}`)
     if (!isRequest(message)) return
@@ -241,7 +245,7 @@ export class Bridge {
     return this.#init.toEditor(
       message.method === 'tools/call'
         ? responseTo(message, 'result', JSON.stringify(result))
-        : errorTo(message, RPC_CODE.internal, text, { error: code }),
+        : errorTo(message, RPC_CODE.internal, text, { error: code, ran }),
     )
   }
 }

@@ -1,16 +1,20 @@
 /** Sends the messages of the bridge to one MCP address, at whichever of the person's nodes works. */
 import {
+  type Attempt,
   CALL_LIMITS,
+  type CallFailure,
+  callFailureIn,
   carriedAnswerHeaders,
   ERRORS,
   type ErrorCode,
   type Failure,
-  fail,
   isEventStream,
   type McpMessage,
+  mayHaveRun,
+  notRun,
   ok,
   parseMcpMessage,
-  type Result,
+  reworded,
   withoutTeamKey,
 } from '@rollcall/protocol'
 import {
@@ -45,11 +49,11 @@ export interface Outgoing {
   onPart(part: Part): Promise<void> | undefined
 }
 
-/** `not_sent` and `may_have_run` are failures of this node, so another one may do better. */
+/** `broken` is a failure of this node, so another one may do better. */
 type Try =
   | { readonly outcome: 'answered'; readonly status: number }
-  | { readonly outcome: 'refused'; readonly failure: Failure }
-  | { readonly outcome: 'not_sent' | 'may_have_run'; readonly reason: string }
+  | { readonly outcome: 'refused'; readonly failure: CallFailure }
+  | { readonly outcome: 'broken'; readonly ran: CallFailure['ran']; readonly reason: string }
 
 /** A machine that is gone refuses no connection, so only time tells. */
 const CONNECT_MS = 3_000
@@ -58,7 +62,7 @@ const QUIET_MS = CALL_LIMITS.keepAliveMs + 2_000
 const PROBE_MS = 5_000
 /** A result comes inside a message. */
 const MESSAGE_CHARS_MAX = 2 * CALL_LIMITS.resultBytesMax
-/** With these, a node says that it has done nothing. */
+/** With these, a node says that another one may do better. */
 const BUSY: readonly ErrorCode[] = ['node_not_ready', 'overloaded']
 
 export class Nodes {
@@ -72,28 +76,27 @@ export class Nodes {
   }
 
   /** Resolves with the status when the answer has ended. Tries each node once, and follows no redirect. */
-  async send(outgoing: Outgoing): Promise<Result<number>> {
+  async send(outgoing: Outgoing): Promise<Attempt<number>> {
     const reasons: string[] = []
     for (const url of this.#urls) {
       const tried = await this.#withToken(url, outgoing)
-      if (outgoing.signal.aborted) return fail('call_interrupted', 'it was canceled, and may have run')
+      if (outgoing.signal.aborted) return mayHaveRun('call_interrupted', 'it was canceled, and may have run')
       if (tried.outcome === 'answered') return ok(tried.status)
       if (tried.outcome === 'refused') return tried.failure
       this.#urls = [...this.#urls.filter((one) => one !== url), url]
       reasons.push(`${url.origin} ${tried.reason}`)
-      if (tried.outcome === 'may_have_run' && !outgoing.isRepeatable)
-        return fail(
+      if (tried.ran === 'maybe' && !outgoing.isRepeatable)
+        return mayHaveRun(
           'call_interrupted',
           `the node ${reasons.at(-1)}, so the call may have run; check that before you repeat it`,
         )
     }
-    return fail('node_not_ready', `no node has taken the request, so nothing has run: ${reasons.join('; ')}`)
+    return notRun('node_not_ready', `no node has taken the request, so nothing has run: ${reasons.join('; ')}`)
   }
 
-  /** A node checks the token first, so nothing has run after a refusal. */
   async #withToken(url: URL, outgoing: Outgoing): Promise<Try> {
-    const isUnknown = (one: Try): one is Try & { readonly failure: Failure } =>
-      one.outcome === 'refused' && one.failure.code === 'unauthenticated'
+    const isUnknown = (one: Try): one is Try & { readonly failure: CallFailure } =>
+      one.outcome === 'refused' && one.failure.code === 'unauthenticated' && one.failure.ran === 'no'
     const token = await this.#credential.token(url.href)
     let tried = await attempt(url, token, outgoing)
     if (isUnknown(tried) && token !== undefined) {
@@ -101,7 +104,9 @@ export class Nodes {
       const next = await this.#credential.token(url.href)
       if (next !== undefined && next !== token) tried = await attempt(url, next, outgoing)
     }
-    return isUnknown(tried) ? { outcome: 'refused', failure: this.#credential.explain(tried.failure) } : tried
+    return isUnknown(tried)
+      ? { outcome: 'refused', failure: reworded(tried.failure, this.#credential.explain(tried.failure)) }
+      : tried
   }
 }
 
@@ -133,8 +138,8 @@ const attempt = (url: URL, token: string | undefined, outgoing: Outgoing): Promi
     } catch (error) {
       const cause = networkReason(signal.aborted ? signal.reason : error)
       return isSent
-        ? { outcome: 'may_have_run', reason: `has stopped answering (${cause})` }
-        : { outcome: 'not_sent', reason: `is unreachable (${cause})` }
+        ? { outcome: 'broken', ran: 'maybe', reason: `has stopped answering (${cause})` }
+        : { outcome: 'broken', ran: 'no', reason: `is unreachable (${cause})` }
     } finally {
       clearTimeout(timer)
     }
@@ -153,16 +158,18 @@ const read = async (response: PlainResponse, outgoing: Outgoing, onLife: () => v
   }
   const text = await wholeText(response, MESSAGE_CHARS_MAX)
   const message = parseMcpMessage(text)
-  const { jsonrpc, error: code, message: words } = message?.value ?? {}
+  const body = message?.value ?? {}
+  const { jsonrpc, error: code } = body
   if (jsonrpc !== undefined) await outgoing.onPart({ message })
   if (jsonrpc !== undefined || (text === '' && (response.ok || status === 405))) return { outcome: 'answered', status }
-  const isKnown = typeof code === 'string' && Object.hasOwn(ERRORS, code)
-  if (isKnown && BUSY.includes(code as ErrorCode) && !mayBeOfServer(status))
-    return { outcome: 'not_sent', reason: `says: ${words}` }
-  if (isKnown && (code !== 'unauthenticated' || !mayBeOfServer(status)))
-    return { outcome: 'refused', failure: fail(code as ErrorCode, String(words)) }
-  const reason = `answers HTTP ${status}, and not as a node of rollcall does`
-  return { outcome: status < 500 && !mayBeOfServer(status) ? 'not_sent' : 'may_have_run', reason }
+  const failure = typeof code === 'string' && Object.hasOwn(ERRORS, code) ? callFailureIn(body) : undefined
+  const ran = status < 500 && !mayBeOfServer(status) ? 'no' : 'maybe'
+  if (failure === undefined || (failure.code === 'unauthenticated' && mayBeOfServer(status)))
+    return { outcome: 'broken', ran, reason: `answers HTTP ${status}, and not as a node of rollcall does` }
+  // A server can write a body that looks like the refusal of a node.
+  if (mayBeOfServer(status)) return { outcome: 'refused', failure: mayHaveRun(failure.code, failure.message) }
+  if (BUSY.includes(failure.code)) return { outcome: 'broken', ran: failure.ran, reason: `says: ${failure.message}` }
+  return { outcome: 'refused', failure }
 }
 
 /** At the own address of a service, a node passes these on from the server, which has then got the call. */

@@ -1,6 +1,6 @@
 /** One session of the bridge at an MCP address: its headers, its requests, and the stream on which the server speaks by itself. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { errorIn, fail, type McpMessage, objectAt, ok, type Result } from '@rollcall/protocol'
+import { type Attempt, errorIn, type McpMessage, mayHaveRun, notRun, objectAt, ok } from '@rollcall/protocol'
 import { fieldOf, following, type HeaderMap, type Part } from '@rollcall/upstream/http'
 import type { Nodes, Outgoing } from './nodes.ts'
 
@@ -14,7 +14,7 @@ const RETRY_MS = { first: 100, max: 30_000 }
 /** Of tries in a row to get the rest of an answer that bring nothing new. */
 const RESUMES_MAX = 5
 const GOODBYE_MS = 1_000
-const NO_RESULT = fail('call_interrupted', 'the answer has ended without a result, so the call may have run')
+const NO_RESULT = mayHaveRun('call_interrupted', 'the answer has ended without a result, so the call may have run')
 
 export class Session {
   /** Why the server no longer has it. */
@@ -33,11 +33,11 @@ export class Session {
   }
 
   /** Returns the response. What the server sends before that goes to the editor. */
-  async ask(request: McpMessage, headers: HeaderMap, signal: AbortSignal): Promise<Result<McpMessage>> {
+  async ask(request: McpMessage, headers: HeaderMap, signal: AbortSignal): Promise<Attempt<McpMessage>> {
     const answer = new Answer(this.#toEditor)
     const isRepeatable = REPEATABLE.test(request.method ?? '')
     const sent = await this.#send({ verb: 'POST', message: request, headers, isRepeatable, signal }, answer)
-    if (isLoss(sent, answer)) return fail('session_ended', this.loss ?? '')
+    if (isLoss(sent, answer)) return notRun('session_ended', this.loss ?? '')
     const response = answer.response ?? (await this.#resume(answer, signal))
     if (response === undefined) return sent.ok ? NO_RESULT : sent
     const { protocolVersion } = objectAt(response.value, 'result')
@@ -46,7 +46,7 @@ export class Session {
   }
 
   /** Sends a notification, or the editor's response to a request of the server. */
-  tell(message: McpMessage, signal: AbortSignal): Promise<Result<number>> {
+  tell(message: McpMessage, signal: AbortSignal): Promise<Attempt<number>> {
     return this.#send({ verb: 'POST', message, headers: {}, isRepeatable: true, signal }, new Answer(this.#toEditor))
   }
 
@@ -86,7 +86,7 @@ export class Session {
     return undefined
   }
 
-  async #send(outgoing: Omit<Outgoing, 'onPart'>, answer: Answer): Promise<Result<number>> {
+  async #send(outgoing: Omit<Outgoing, 'onPart'>, answer: Answer): Promise<Attempt<number>> {
     const sent = await this.#nodes.send({
       ...outgoing,
       headers: {
@@ -108,7 +108,7 @@ export class Session {
 }
 
 /** The node has not passed the message on. */
-const isLoss = (sent: Result<number>, { response }: Answer): boolean =>
+const isLoss = (sent: Attempt<number>, { response }: Answer): boolean =>
   sent.ok && sent.value === 404 && objectAt(response?.value, 'error', 'data').error === 'session_ended'
 
 class Answer {

@@ -2,7 +2,7 @@
 import { Agent, type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http'
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
-import { cardPlaces, fail, mayCall } from '@rollcall/protocol'
+import { cardPlaces, mayCall, mayHaveRun, notRun } from '@rollcall/protocol'
 import {
   CARD_READER,
   canRespond,
@@ -42,10 +42,10 @@ export class LocalServer {
     const readsCard = headers[HEADER.caller] === CARD_READER && method === 'GET' && this.#cardPaths.includes(path)
     // The node has checked the record, but that may be older than this process.
     if (!readsCard && !mayCall(this.#allow, rightsIn(headers)))
-      return refuse(stream, fail('forbidden', 'the agent does not allow this caller'))
-    if (!path.startsWith('/')) return refuse(stream, fail('malformed', 'the target of the request is not a path'))
+      return refuse(stream, notRun('forbidden', 'the agent does not allow this caller'))
+    if (!path.startsWith('/')) return refuse(stream, notRun('malformed', 'the target of the request is not a path'))
     if (!readsCard && !isExposed(this.#exposed, path))
-      return refuse(stream, fail('forbidden', `the agent exposes only the path ${this.#exposed.path}`))
+      return refuse(stream, notRun('forbidden', `the agent exposes only the path ${this.#exposed.path}`))
     const isUpgrade = headers[HEADER.upgrade] !== undefined
     const hasBody = !isUpgrade && !stream.endAfterHeaders
     const passed = endToEnd(headers, (name) => name === HEADER.upgrade || name === HEADER.scope)
@@ -78,8 +78,8 @@ export class LocalServer {
       refuse(
         stream,
         wasConnected
-          ? fail('call_interrupted', 'the server of the agent gave no valid answer; the request may have run')
-          : fail('agent_offline', `nothing listens on port ${port} of the agent; the request was not sent`),
+          ? mayHaveRun('call_interrupted', 'the server of the agent gave no valid answer; the request may have run')
+          : notRun('agent_offline', `nothing listens on port ${port} of the agent; the request was not sent`),
       )
     })
     local.once('response', (response) => {
@@ -113,7 +113,7 @@ const respond = (stream: ServerHttp2Stream, status: number | undefined, headers:
     return true
   } catch (error) {
     const why = error instanceof Error && 'code' in error ? error.code : 'unknown'
-    refuse(stream, fail('call_interrupted', `the answer of the agent is invalid: ${why}`))
+    refuse(stream, mayHaveRun('call_interrupted', `the answer of the agent is invalid: ${why}`))
     return false
   }
 }

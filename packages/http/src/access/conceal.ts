@@ -11,9 +11,9 @@ export const concealed = (result: Result<unknown>, sent: string): Result<unknown
   const masked = (text: string): string => text.replace(ID, (id) => (sent.includes(id.slice(-32)) ? id : '(hidden)'))
   if (!result.ok) {
     const { code, message, details } = result
-    return code === TAKEN.code
-      ? TAKEN
-      : fail(code, masked(message), details && JSON.parse(masked(JSON.stringify(details))))
+    if (code === TAKEN.code) return TAKEN
+    // The failure of a call also says whether the call has run.
+    return { ...result, ...fail(code, masked(message), details && JSON.parse(masked(JSON.stringify(details)))) }
   }
   // A stream is an object too.
   if (!isJsonObject(result.value) || Object.getPrototypeOf(result.value) !== Object.prototype) return result

@@ -1,6 +1,6 @@
 /** Serves declared routes: availability → access → full node (F3a) → path, query, body → readiness → policy → handler. */
 
-import { fail, OPERATOR_PROOF_HEADER, ok, type Result } from '@rollcall/protocol'
+import { fail, mayHaveRun, OPERATOR_PROOF_HEADER, ok, type Result } from '@rollcall/protocol'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { sendDenial, shownToCaller } from '../access/answers.ts'
 import { replayDenial, routeDenial, watchAccess } from '../access/gate.ts'
@@ -68,7 +68,8 @@ export const mountRoute = <Context extends HttpContext>(
       // A joining node may have fetched the answer from its first peer, and learned of a policy meanwhile (P9).
       const lateDenial =
         wasSure || denial !== undefined || reply.sent ? undefined : routeDenial(shared, request, declared)
-      if (lateDenial !== undefined) return sendDenial(shared, reply, declared, lateDenial)
+      if (lateDenial !== undefined)
+        return sendDenial(shared, reply, declared, mayHaveRun(lateDenial.code, lateDenial.message, lateDenial.details))
       if (!result.ok) return send(reply, result)
       return reply.sent ? reply : reply.send(isExtensible ? withWarnings(reply, result.value) : result.value)
     },

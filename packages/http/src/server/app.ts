@@ -5,7 +5,7 @@
  * overload check → body → turn → route → metrics.
  */
 
-import { CONTENTS_MEDIA_TYPE, cutText, fail, withoutTokens } from '@rollcall/protocol'
+import { CONTENTS_MEDIA_TYPE, cutText, fail, mayHaveRun, withoutTokens } from '@rollcall/protocol'
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { takeUrlToken } from '../access/url-token.ts'
 import { requestIdOf } from '../request-id.ts'
@@ -95,7 +95,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
       request.raw.socket.destroyed && (error as NodeJS.ErrnoException).code === 'ERR_STREAM_PREMATURE_CLOSE'
     if (!hasLeft)
       log.error('request failed', { requestId: request.id, method: request.method, path: loggedPath(request), error })
-    return sendFailure(reply, fail('internal_error', 'internal error; see the node log for this request id'))
+    return sendFailure(reply, mayHaveRun('internal_error', 'internal error; see the node log for this request id'))
   })
   app.addHook('onResponse', (request, reply, done) => {
     observe(context, request, reply)

@@ -1,5 +1,5 @@
 /** Converts failures to HTTP responses. Errors of routes, Fastify and Node's parser share one format. */
-import { ERRORS, type ErrorCode, type Failure, fail, LIMITS } from '@rollcall/protocol'
+import { beforeSending, type CallFailure, ERRORS, type ErrorCode, type Failure, fail, LIMITS } from '@rollcall/protocol'
 import type { FastifyError, FastifyReply } from 'fastify'
 
 export interface ErrorBody {
@@ -7,6 +7,8 @@ export interface ErrorBody {
   readonly message: string
   readonly request_id: string
   readonly details?: Readonly<Record<string, unknown>>
+  /** Only in the answer to a call. */
+  readonly ran?: CallFailure['ran']
 }
 
 /** Wraps a failure for code that reports errors by throwing. */
@@ -20,18 +22,21 @@ export class FailureError extends Error {
   }
 }
 
-export const errorBody = (failure: Failure, requestId: string): ErrorBody => ({
+export const errorBody = (failure: Failure, requestId: string, ran?: CallFailure['ran']): ErrorBody => ({
   error: failure.code,
   message: failure.message,
   request_id: requestId,
   ...(failure.details === undefined ? {} : { details: failure.details }),
+  ...(ran && { ran }),
 })
 
-/** Sends a failure as the response. */
+/** Sends a failure as the response. On a route for calls, one without `ran` comes from a check before the handler has sent anything. */
 export const sendFailure = (reply: FastifyReply, failure: Failure): FastifyReply => {
   const retryAfter = retryAfterSeconds(failure)
   if (retryAfter !== undefined) reply.header('retry-after', retryAfter)
-  return reply.code(ERRORS[failure.code].http).send(errorBody(failure, reply.request.id))
+  const { id, declared } = reply.request
+  const ran = declared?.isCall === undefined ? undefined : beforeSending(failure).ran
+  return reply.code(ERRORS[failure.code].http).send(errorBody(failure, id, ran))
 }
 
 /** Returns the value of Retry-After in seconds, or undefined if the failure names no delay and is no 503. */

@@ -1,7 +1,7 @@
 /** Writes HTTP error responses directly to a socket that Node's HTTP server does not control. */
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { ERRORS, type Failure } from '@rollcall/protocol'
+import { type CallFailure, ERRORS, type Failure } from '@rollcall/protocol'
 import { errorBody, retryAfterSeconds } from './errors.ts'
 import { listenForErrors } from './socket-errors.ts'
 
@@ -10,13 +10,15 @@ export interface RawResponse {
   readonly nowMs: number
   /** Overrides the status of the error code. */
   readonly status?: number
+  /** Present if the request is a call. */
+  readonly ran?: CallFailure['ran']
   readonly headers?: Readonly<Record<string, string>>
 }
 
 /** Writes the failure and closes the connection. */
 export const writeFailure = (socket: Duplex, failure: Failure, response: RawResponse): void => {
   const status = response.status ?? ERRORS[failure.code].http
-  const body = JSON.stringify(errorBody(failure, response.requestId))
+  const body = JSON.stringify(errorBody(failure, response.requestId, response.ran))
   const retryAfter = retryAfterSeconds(failure)
   const headers: Readonly<Record<string, string>> = {
     Date: new Date(response.nowMs).toUTCString(),

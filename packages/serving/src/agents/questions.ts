@@ -1,5 +1,5 @@
 /** ADK and Strands resume a task only if the answer names their question. This gives a caller's plain answer that form. */
-import { fail, isJsonObject, type JsonObject, objectAt } from '@rollcall/protocol'
+import { isJsonObject, type JsonObject, notRun, objectAt } from '@rollcall/protocol'
 import { Refused } from '@rollcall/upstream'
 import { type Part, wordIn } from './parts.ts'
 
@@ -10,7 +10,7 @@ const QUESTIONS_MAX = 100
 const CONFIRMATION = 'adk_request_confirmation'
 const YES = /^(?:y|yes|ok|true|approved?|confirm(?:ed)?)[.!]?$/i
 const NO = /^(?:n|no|false|reject(?:ed)?|deny)[.!]?$/i
-const UNCLEAR = fail(
+const UNCLEAR = notRun(
   'validation_failed',
   'the agent waits for a confirmation, so the message was not sent; answer "yes" or "no"',
 )

@@ -3,7 +3,7 @@
  * stores says less: it can lack the question or the reason of a failure, and never tells which chunks belong together.
  */
 import { EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import { fail, INSTANCE_GONE, isOpenTask, type JsonObject, lostTask } from '@rollcall/protocol'
+import { INSTANCE_GONE, isOpenTask, type JsonObject, lostTask, mayHaveRun, notRun } from '@rollcall/protocol'
 import {
   following,
   LOST_ANSWER,
@@ -49,7 +49,7 @@ const REQUEST_MS_MAX = 3_600_000
 const NAMING_MS = 2_000
 /** Silence after which a stream is checked, because it can hang, or stay open after the answer. */
 const QUIET_MS = 10_000
-const BUSY = fail(
+const BUSY = notRun(
   'validation_failed',
   'the task is still running, so the message was not sent; wait for it, or cancel it',
 )
@@ -177,7 +177,7 @@ export class AgentTask {
       return this.#told(report)
     }
     if ('value' in canceled) return this.wait(wait)
-    throw new Refused(fail('agent_error', `the agent does not cancel the task: ${reasonOf(canceled.reason)}`))
+    throw new Refused(mayHaveRun('agent_error', `the agent does not cancel the task: ${reasonOf(canceled.reason)}`))
   }
 
   /** Closes the request that is open. */
@@ -269,7 +269,7 @@ export class AgentTask {
       error instanceof AgentError && !error.isOfProtocol
         ? '. Its team can check its address with `rollcall doctor`'
         : ''
-    const refusal = fail(
+    const refusal = mayHaveRun(
       'agent_error',
       `the task may have begun, and the agent answered with an error: ${reasonOf(error)}${advice}`,
     )
@@ -322,9 +322,11 @@ export class AgentTask {
         if (task !== undefined && turn === this.#turn && !signal.aborted) this.#take(task)
         untilMs = undefined
       } catch (error) {
-        if (error instanceof Refused || error instanceof TooMuch) throw error
+        // Only the question for the state has failed. The agent has the message, so no other instance may get it.
+        if (error instanceof Refused) throw new Refused(mayHaveRun(error.failure.code, error.failure.message))
+        if (error instanceof TooMuch) throw error
         untilMs ??= performance.now() + FAILING_MS_MAX
-        const silent = fail(
+        const silent = mayHaveRun(
           'agent_error',
           `the task may go on, but the agent does not tell its state: ${reasonOf(error)}`,
         )

@@ -4,10 +4,10 @@ import { type Clock, pause } from '@rollcall/client'
 import {
   AGENT_TOOL,
   type EntityId,
-  fail,
   formatHandle,
   isJsonObject,
   type JsonObject,
+  notRun,
   parseCallJson,
   quoteText,
   UNKNOWN_TASK,
@@ -143,10 +143,10 @@ export class AgentTasks {
   }
 }
 
-const full = (why: string): Error => new Refused(fail('rate_limited', `${why}; this one was not sent`))
+const full = (why: string): Error => new Refused(notRun('rate_limited', `${why}; this one was not sent`))
 
 const invalid = (why: string): Error =>
-  new Refused(fail('validation_failed', `invalid arguments, so nothing was sent: ${why}`))
+  new Refused(notRun('validation_failed', `invalid arguments, so nothing was sent: ${why}`))
 
 /** Models write null or an empty text for an argument that they do not need, and an object as a text. @throws Refused */
 const askedIn = (

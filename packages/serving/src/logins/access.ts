@@ -1,20 +1,15 @@
 /** What the server gets for one caller: the values that its owner has asked for, and the credential that counts for that caller. */
 import { asksForLogin } from '@rollcall/client'
-import { type Failure, fail } from '@rollcall/protocol'
+import { mayHaveRun, type NotRun } from '@rollcall/protocol'
 import type { Identity, ResponseHead } from '@rollcall/upstream'
 import { type HeaderMap, headerSecrets, Refused } from '@rollcall/upstream'
+import { IN_PART } from '../failures.ts'
 import type { ForCallers } from '../types.ts'
 import { type Caller, envFor, fixedPartsOf, headersFor, valuesOf, WATCHER } from './caller-values.ts'
 import type { Credential } from './credential.ts'
 import type { ServerLogins } from './server-logins.ts'
 
 const NOTHING: ForCallers = { headers: {}, env: {} }
-
-/** The server has got the request, so the node must not send it to another instance. */
-const WAS_SENT = { was_sent: true }
-
-/** Only a refusal with a challenge comes from the server's own check. Otherwise a tool may have passed on that of an API behind it. */
-const IN_PART = 'the call may have run in part'
 
 /** Hiding the first word of `employee ${caller.id}` would damage every description that has it. */
 const isNoWord = (text: string): boolean => text.length >= 16 || (text.length >= 8 && /[^a-z ]/i.test(text))
@@ -50,7 +45,7 @@ export class Access implements Identity {
   }
 
   /** Returns why no request may be sent. */
-  get refusal(): Failure | undefined {
+  get refusal(): NotRun | undefined {
     const [{ logins }, { caller }] = [this, this.#caller]
     const needsNone = logins.kind === undefined || (logins.target.oauth?.isOptional && !logins.heldFor(caller))
     return needsNone || this.credential ? undefined : logins.missing(caller)
@@ -91,7 +86,7 @@ export class Access implements Identity {
     const { status, ok } = response
     const { credential, logins } = this
     if (credential === undefined && status === 401 && logins.target.oauth?.isOptional)
-      throw new Refused({ ...logins.missing(this.#caller.caller), details: WAS_SENT })
+      throw new Refused(mayHaveRun('login_required', logins.missing(this.#caller.caller).message))
     if (credential === undefined) return false
     if (ok) this.onVerdict(credential, false)
     if (!asksForLogin(status)) return false
@@ -100,14 +95,13 @@ export class Access implements Identity {
     const whose = isShared ? 'the login of its team' : grant === undefined ? 'your key' : 'your login'
     if (status === 403) {
       if (grant === undefined || !challenge?.includes('insufficient_scope'))
-        throw new Refused(fail('forbidden', `its server does not allow this to ${whose} (HTTP 403); ${IN_PART}`))
+        throw new Refused(mayHaveRun('forbidden', `its server does not allow this to ${whose} (HTTP 403)${IN_PART}`))
       credential.wantedScope = /\bscope=(?:"([^"]{1,2000})"|([^\s,]{1,2000}))/.exec(challenge)?.slice(1).join('')
-      throw new Refused(fail('login_required', `its server wants more rights than ${whose} has`, WAS_SENT))
+      throw new Refused(mayHaveRun('login_required', `its server wants more rights than ${whose} has`))
     }
-    const refusal = fail(
+    const refusal = mayHaveRun(
       'login_required',
-      `its server has refused ${whose} (HTTP 401)${challenge === null ? `; ${IN_PART}` : ''}`,
-      WAS_SENT,
+      `its server has refused ${whose} (HTTP 401)${challenge === null ? IN_PART : ''}`,
     )
     if (grant?.refreshToken !== undefined && !isRepeat) {
       await logins.tokenOf(credential, sent.authorization?.replace('Bearer ', '')).catch((error: unknown) => {

@@ -1,8 +1,9 @@
 /** The credentials for the server of one entry: whose counts for a request, and how its tokens stay fresh. */
 import { type Clock, reasonOf } from '@rollcall/client'
-import { type Failure, fail, type LoginKind, type LoginState } from '@rollcall/protocol'
+import type { LoginKind, LoginState, NotRun } from '@rollcall/protocol'
 import { below, hideSecrets, Refused } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
+import { noLogin, offline } from '../failures.ts'
 import type { ServedTarget } from '../types.ts'
 import type { Credential, Saved } from './credential.ts'
 import type { Grant, Server } from './oauth.ts'
@@ -109,19 +110,16 @@ export class ServerLogins {
   }
 
   /** Says why a caller has no usable credential. The node adds the link. */
-  missing(caller: string): Failure {
+  missing(caller: string): NotRun {
     const what = this.kind === 'key' ? 'key' : 'login'
     const whose = this.kind === 'shared' ? `the ${what} of its team` : `your ${what}`
     const cause =
       this.heldFor(caller) === undefined
         ? this.#init.store?.causeOfEnd(this.hashes.service, this.#holder(caller))
         : 'it was given for another address or command than the server has now'
-    if (cause !== undefined) return fail('login_required', `${whose} no longer counts: ${cause}`)
+    if (cause !== undefined) return noLogin(`${whose} no longer counts: ${cause}`)
     const first = { each: 'you have not connected your account', key: 'you have not entered your key' }
-    return fail(
-      'login_required',
-      this.kind === 'each' || this.kind === 'key' ? first[this.kind] : 'its team has not logged in',
-    )
+    return noLogin(this.kind === 'each' || this.kind === 'key' ? first[this.kind] : 'its team has not logged in')
   }
 
   /** Notes a call. @param isOfMember its caller belongs to the team of the service now. */
@@ -180,14 +178,14 @@ export class ServerLogins {
     } catch (error) {
       const reason = hideSecrets(reasonOf(error), credential.secrets)
       const refusal = error instanceof OAuthFault ? error.refusal : undefined
-      if (refusal === undefined) throw new Refused(fail('agent_offline', `the login cannot be renewed now: ${reason}`))
+      if (refusal === undefined) throw new Refused(offline(`the login cannot be renewed now: ${reason}`))
       const { client_id: id } = grant.client
       const isForgotten = CLIENT_CODES.includes(refusal) && id !== this.target.oauth?.client?.client_id
       if (isForgotten) this.#forgottenClients.set(id, true)
       // Without it, calls would go on without an account, and might succeed with less than their callers expect.
       const isKept = this.target.oauth?.isOptional === true
       if (isKept || (!isForgotten && !FINAL_CODES.includes(refusal)))
-        throw new Refused(fail('login_required', `the login cannot be renewed: ${reason}`))
+        throw new Refused(noLogin(`the login cannot be renewed: ${reason}`))
       await store?.delete(credential, `it has expired, and ${reason}`)
       if (credential.saved.isOfMember) onReaderChange()
       throw new Refused(this.missing(credential.saved.caller))

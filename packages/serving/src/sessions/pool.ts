@@ -1,6 +1,6 @@
 /** The sessions of the callers of one instance: how many there may be, and whose makes room. */
 import type { Clock } from '@rollcall/client'
-import { type Failure, fail } from '@rollcall/protocol'
+import { type NotRun, notRun } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import type { OpenLink } from './called-server.ts'
 import { Session } from './session.ts'
@@ -78,7 +78,7 @@ export class SessionPool {
   }
 
   /** @param hasOthers another instance could take the caller. */
-  add(key: string, basis: SessionBasis, hasOthers: boolean, open: OpenLink): Session | Failure {
+  add(key: string, basis: SessionBasis, hasOthers: boolean, open: OpenLink): Session | NotRun {
     const full = this.#makeRoom(basis, hasOthers)
     if (full !== undefined) return full
     const session: Session = new Session(basis, open, this.#clock, (before) => {
@@ -93,7 +93,7 @@ export class SessionPool {
   }
 
   /** Returns a failure if there is no room, and no session can make it. */
-  #makeRoom({ caller, process }: SessionBasis, hasOthers: boolean): Failure | undefined {
+  #makeRoom({ caller, process }: SessionBasis, hasOthers: boolean): NotRun | undefined {
     const kind = process === 'own' ? 'processes' : 'sessions'
     const [max, live] = [LIMITS[kind], this.#live]
     const counts = new Map<string, number>()
@@ -107,7 +107,7 @@ export class SessionPool {
       .sort(({ state: a }, { state: b }) => shareOf(b) - shareOf(a) || a.streams - b.streams || a.usedMs - b.usedMs)
     if (idlest !== undefined) return void idlest.close('was ended while idle, to make room for another')
     const whose = hasMost ? `this caller has ${max * SHARE.most}` : `the instance has ${max}`
-    return fail('rate_limited', `${whose} ${kind} that are all in use; the call was not sent`)
+    return notRun('rate_limited', `${whose} ${kind} that are all in use; the call was not sent`)
   }
 }
 

@@ -1,13 +1,14 @@
 /** `call_tool`, `rollcall call` and the dashboard: a request in a session in which the watcher is the server's client. */
 import {
+  type CallFailure,
   calledTool,
   errorIn,
-  type Failure,
-  fail,
   isReadOnly,
   type JsonObject,
   MAY_WRITE,
   type McpMessage,
+  mayHaveRun,
+  notRun,
   objectAt,
   progressIn,
   quoteText,
@@ -18,6 +19,7 @@ import {
   textAt,
   textsIn,
   type WindowSession,
+  withRetry,
 } from '@rollcall/protocol'
 import { type McpClient, MESSAGE_BYTES_MAX } from '@rollcall/upstream'
 import type { Admitted, Exchange, Served } from '../exchange.ts'
@@ -48,7 +50,7 @@ export class ToolExchange implements Exchange {
   }
 
   refuse(why: string): Served {
-    return fail('forbidden', why)
+    return notRun('forbidden', why)
   }
 
   shortcut(session: Session | undefined): Served | undefined {
@@ -102,14 +104,15 @@ export class ToolExchange implements Exchange {
   }
 
   /** For a process, the node adds how to restart it. */
-  #noTool(): Failure {
+  #noTool(): CallFailure {
     const details = this.#request.server.local && { is_process: true }
-    if (this.#window.definition === '') return fail('tool_not_found', 'the server does not list this tool', details)
-    return fail('tool_changed', 'the server no longer lists this tool, so it was not called', details)
+    if (this.#window.definition === '') return notRun('tool_not_found', 'the server does not list this tool', details)
+    const message = 'the server no longer lists this tool, so it was not called'
+    return withRetry('other_instance', notRun('tool_changed', message, details))
   }
 
   /** A call runs if its caller knows the session's definition of the tool, and has given what that requires. */
-  #refusalOf(session: Session, name: string): Failure | undefined {
+  #refusalOf(session: Session, name: string): CallFailure | undefined {
     const [tool, { definition, onlyReads }] = [this.#tool, this.#window]
     if (tool === undefined) return this.#noTool()
     session.shown ??= new Map()
@@ -123,7 +126,7 @@ export class ToolExchange implements Exchange {
     const missing = textsIn(schema.required).filter((member) => !Object.hasOwn(given, member) && !hasDefault(member))
     if (missing.length === 0) return undefined
     const message = `invalid arguments, so the tool was not called: missing ${missing.map((one) => quoteText(one)).join(', ')}`
-    return fail('validation_failed', message, { input_schema: tool.shown.inputSchema })
+    return notRun('validation_failed', message, { input_schema: tool.shown.inputSchema })
   }
 
   /** @param wasAsked the server has meanwhile asked something that nobody could answer. */
@@ -134,7 +137,7 @@ export class ToolExchange implements Exchange {
     // The node then names the address at which questions pass. They never do for a shared server.
     const asking = server.target.isShared === true ? {} : { needs_input: true }
     if ((hasFailed && wasAsked) || value.resultType === 'input_required' || ASKS_FOR_INPUT.includes(error?.code))
-      return fail('agent_error', WANTS_INPUT, asking)
+      return mayHaveRun('agent_error', WANTS_INPUT, asking)
     const [schema, needsInput] = [
       { input_schema: tool?.shown.inputSchema },
       hasFailed && CANNOT_ASK.test(response.text),
@@ -142,7 +145,7 @@ export class ToolExchange implements Exchange {
     // Even the code for invalid arguments can come from a tool that has begun its work.
     if (error !== undefined) {
       const message = `the call may have run, and its server answered with the error ${error.code}: ${error.message}`
-      return fail('agent_error', message, { ...schema, ...(needsInput && asking) })
+      return mayHaveRun('agent_error', message, { ...schema, ...(needsInput && asking) })
     }
     const notes = {
       ...(tool !== undefined && isFirstResult(client, envelope.caller) && { new_session: true }),
@@ -166,8 +169,9 @@ const isFirstResult = (client: McpClient, caller: string): boolean => {
   return client.channel.isStateful && callers.size < callers.add(caller).size
 }
 
-const changed = (tool: Tool): Failure =>
-  fail(
+/** No other instance is tried, because the caller now has a session for the repeated call. */
+const changed = (tool: Tool): CallFailure =>
+  notRun(
     'tool_changed',
     'the definition of this tool differs from the one that you were shown, so it was not called; call it again if you still want it',
     { tool },

@@ -2,6 +2,7 @@
 import type { Clock } from '@rollcall/client'
 import {
   ENVELOPE_PATH,
+  envelopeFailureLine,
   envelopeOf,
   type Frame,
   fail,
@@ -18,7 +19,7 @@ import {
   splitEnvelope,
 } from '@rollcall/protocol'
 import type { Incoming } from '../exchange.ts'
-import { NO_SESSION } from '../failures.ts'
+import { NO_SESSION, offline } from '../failures.ts'
 import type { ServedInstance } from '../instance.ts'
 import { pinnedId } from '../pipeline.ts'
 import { Answer, type RequestStream } from './answer.ts'
@@ -36,7 +37,7 @@ const piecesOf = ({ body = [], ...fields }: Frame): readonly string[] => {
   return [`${JSON.stringify({ ...fields, length })}\n`, ...pieces]
 }
 
-const NOT_OFFERED = fail('agent_offline', 'its watcher no longer offers the instance')
+const NOT_OFFERED = offline('its watcher no longer offers the instance')
 
 type Control = (instance: ServedInstance, fields: JsonObject) => Promise<Result<JsonObject>>
 
@@ -72,7 +73,7 @@ export const serveRequest = async (
   const envelope = path === ENVELOPE_PATH ? envelopeOf(...splitEnvelope(text)) : undefined
   if (envelope === undefined) throw new Error('invalid request')
   const [answer, instance] = [new Answer(stream, clock, isListening(envelope)), instanceOf(envelope.instance)]
-  if (instance === undefined) return answer.end(failureLine(pinnedId(envelope) ? NO_SESSION : NOT_OFFERED))
+  if (instance === undefined) return answer.end(envelopeFailureLine(pinnedId(envelope) ? NO_SESSION : NOT_OFFERED))
   const write: Incoming['write'] = (frame) => {
     const pieces = piecesOf(frame)
     return frame.progress
@@ -80,5 +81,5 @@ export const serveRequest = async (
       : pieces.map((piece) => answer.write(piece)).at(-1)
   }
   const failure = await instance.serve({ envelope, signal: answer.signal, write })
-  answer.end(failure && failureLine(failure))
+  answer.end(failure && envelopeFailureLine(failure))
 }

@@ -3,7 +3,7 @@
  * it: each request has an answer of its own, and one further request can listen for the rest.
  */
 import { EndpointFault } from '@rollcall/client'
-import { CALL_LIMITS, type Failure, type McpMessage } from '@rollcall/protocol'
+import { CALL_LIMITS, type CallFailure, type McpMessage } from '@rollcall/protocol'
 import type { HeaderMap } from '../types.ts'
 
 export interface Outgoing {
@@ -59,9 +59,9 @@ export class TooMuch extends EndpointFault {}
 
 /** The channel itself knows what to tell the caller. */
 export class Refused extends Error {
-  readonly failure: Failure
+  readonly failure: CallFailure
 
-  constructor(failure: Failure) {
+  constructor(failure: CallFailure) {
     super(failure.message)
     this.failure = failure
   }

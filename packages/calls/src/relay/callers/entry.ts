@@ -1,7 +1,16 @@
 /** Takes the request of a caller: who calls, whom, whether that is allowed, and where the agent is connected. */
 import { ANONYMOUS } from '@rollcall/core'
 import { addressOf, limitKeyOf } from '@rollcall/http'
-import { type Failure, fail, ok, type RelayAddress, type Result } from '@rollcall/protocol'
+import {
+  beforeSending,
+  type Failure,
+  fail,
+  mayHaveRun,
+  ok,
+  type RelayAddress,
+  type Result,
+  reworded,
+} from '@rollcall/protocol'
 import { HEADER } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
 import type { Quota } from '../../quota.ts'
@@ -15,8 +24,8 @@ import { type Passage, pinnedIn, requestHeaders, responseHeaders } from './heade
 import { refuseCaller, serveMetadata } from './refusals.ts'
 import { addressedBy, requestedBy } from './target.ts'
 
-const HIDDEN = fail('unauthenticated', 'the registry has become private; the request may have run')
-const TOKEN_ENDED = fail('unauthenticated', 'the token was revoked or has expired; the request may have run')
+const HIDDEN = mayHaveRun('unauthenticated', 'the registry has become private; the request may have run')
+const TOKEN_ENDED = mayHaveRun('unauthenticated', 'the token was revoked or has expired; the request may have run')
 
 type EntryInit = RelayInit & { readonly address: RelayAddress }
 
@@ -50,11 +59,11 @@ export class Entry {
     try {
       const started = await this.#start(exchange, facts)
       if (started.ok || serveMetadata(this.#init, exchange, started)) return
-      refuseCaller(this.#init, exchange, started, facts.principal)
+      refuseCaller(this.#init, exchange, beforeSending(started), facts.principal)
       this.#log.record(facts, { outcome: started.code, sentBytes: 0, receivedBytes: 0 }, false)
     } catch (error) {
       log.error('relayed call failed', { requestId, error })
-      exchange.fail(fail('internal_error', 'internal error; see the node log for this request id'))
+      exchange.fail(mayHaveRun('internal_error', 'internal error; see the node log for this request id'))
     }
   }
 
@@ -140,6 +149,7 @@ const downstreamOf = (init: RelayInit, exchange: Exchange, passage: Passage): Do
     exchange.isUpgrade && head[HEADER.upgrade] !== undefined
       ? exchange.switchProtocols(responseHeaders(head, passage))
       : exchange.respond(status, responseHeaders(head, passage)),
-  fail: (failure) => refuseCaller(init, exchange, withLastHeartbeat(failure, passage.destination), passage.principal),
+  fail: (failure) =>
+    refuseCaller(init, exchange, reworded(failure, withLastHeartbeat(failure, passage.destination)), passage.principal),
   onClose: (listener) => exchange.onClose(listener),
 })

@@ -1,7 +1,7 @@
 import { type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse, validateHeaderValue } from 'node:http'
 import type { Readable, Writable } from 'node:stream'
 import { errorBody, retryAfterSeconds } from '@rollcall/http'
-import { ERRORS, type Failure } from '@rollcall/protocol'
+import { type CallFailure, ERRORS } from '@rollcall/protocol'
 import { flushHead, HEADER } from '@rollcall/tunnel'
 
 /** Time in which the rest of an unwanted upload is discarded. Closing at once would lose the answer in a reset. */
@@ -89,9 +89,9 @@ export class Exchange {
   }
 
   /** `challenge` is the value of WWW-Authenticate at a node with an issuer. */
-  fail(failure: Failure, challenge?: string): void {
+  fail(failure: CallFailure, challenge?: string): void {
     if (this.#isSwitched || this.#response.headersSent) return this.#cut()
-    const body = JSON.stringify(errorBody(failure, this.requestId))
+    const body = JSON.stringify(errorBody(failure, this.requestId, failure.ran))
     const retryAfter = retryAfterSeconds(failure)
     const status = ERRORS[failure.code].http
     this.#response.writeHead(status, {

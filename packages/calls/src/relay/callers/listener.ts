@@ -5,8 +5,7 @@ import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { AddressCounts, isWebSocketHandshake, requestIdOf, writeFailure } from '@rollcall/http'
-import type { Failure } from '@rollcall/protocol'
-import { fail, parseIp } from '@rollcall/protocol'
+import { type Failure, fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
 import { Exchange } from './exchange.ts'
@@ -29,7 +28,12 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
     keepAliveTimeout: KEEP_ALIVE_MS,
   }
   const refuse = (socket: Duplex, failure: Failure, requestId: string): void =>
-    writeFailure(socket, failure, { requestId, nowMs: clock.wallMs(), headers: { [HEADER.error]: failure.code } })
+    writeFailure(socket, failure, {
+      requestId,
+      nowMs: clock.wallMs(),
+      ran: 'no',
+      headers: { [HEADER.error]: failure.code },
+    })
   const onRequest: RequestListener = (request, response) =>
     onExchange(new Exchange(request, response, { requestId: requestIdOf(request, random), isUpgrade: false }))
   const server: Server =

@@ -1,14 +1,14 @@
 /** Refuses callers, and tells them where to log in (RFC 9728). No answer depends on whether an agent exists (R2). */
 import type { Principal } from '@rollcall/core'
 import { challengeOf, type RelayResource } from '@rollcall/http'
-import type { Failure } from '@rollcall/protocol'
+import type { CallFailure, Failure } from '@rollcall/protocol'
 import type { RelayInit } from '../../host.ts'
 import type { Exchange } from './exchange.ts'
 import { requestedBy } from './target.ts'
 
 const METADATA = /^\/\.well-known\/oauth-protected-resource(?:$|[/?])/
 
-export const refuseCaller = (init: RelayInit, exchange: Exchange, failure: Failure, principal: Principal): void => {
+export const refuseCaller = (init: RelayInit, exchange: Exchange, failure: CallFailure, principal: Principal): void => {
   const dialed = dialedBy(init, exchange)
   exchange.fail(failure, dialed && challengeOf(failure, principal, dialed.challengeParameters))
 }

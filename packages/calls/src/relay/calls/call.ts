@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2'
 import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Clock } from '@rollcall/core'
-import { type ErrorCode, type Failure, fail } from '@rollcall/protocol'
+import { type CallFailure, type ErrorCode, mayHaveRun, notRun, withRetry } from '@rollcall/protocol'
 import { CARD_READER, failureIn, HEADER, pump, type RequestSender } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
 import type { Share } from '../../quota.ts'
@@ -13,7 +13,7 @@ export interface Downstream {
   /** Sends the head of the answer and returns the destination of its body. May throw for invalid headers. */
   respond(status: number, headers: IncomingHttpHeaders): Writable
   /** Answers with the failure. If the answer has begun, breaks it, so that nobody takes it for complete. */
-  fail(failure: Failure): void
+  fail(failure: CallFailure): void
   /** Calls the listener once when the answer was delivered or the caller has left. */
   onClose(listener: () => void): void
 }
@@ -34,8 +34,11 @@ export interface CallInit {
   readonly shares: readonly Share[]
 }
 
-export const NOT_CONNECTED: Failure = fail('agent_offline', 'the agent is not connected; the request was not sent')
-const INTERRUPTED = fail('call_interrupted', 'the connection to the agent broke; the request may have run')
+export const NOT_CONNECTED: CallFailure = withRetry(
+  'same_instance',
+  notRun('agent_offline', 'the agent is not connected; the request was not sent'),
+)
+const INTERRUPTED = mayHaveRun('call_interrupted', 'the connection to the agent broke; the request may have run')
 
 export class Call {
   readonly #init: CallInit
@@ -72,7 +75,7 @@ export class Call {
     try {
       stream = sender.send(headers, downstream.body !== undefined)
     } catch (error) {
-      return this.fail(fail('malformed', `the request cannot be passed on: ${codeOf(error)}`))
+      return this.fail(notRun('malformed', `the request cannot be passed on: ${codeOf(error)}`))
     }
     if (stream === undefined) return this.fail(NOT_CONNECTED)
     this.#stream = stream
@@ -87,7 +90,7 @@ export class Call {
     })
   }
 
-  fail(failure: Failure): void {
+  fail(failure: CallFailure): void {
     if (this.#isOver) return
     this.#outcome = failure.code
     this.#end()
@@ -101,7 +104,7 @@ export class Call {
     this.#outcome = this.#isOver ? this.#outcome : 'timeout'
     this.#end()
     const message = `no bytes moved for ${idleMs / 1000} s (relay.idle_seconds); the request may have run`
-    this.#init.downstream.fail(fail('timeout', message))
+    this.#init.downstream.fail(mayHaveRun('timeout', message))
   }
 
   #sendWhole(stream: Duplex, body: Buffer): void {
@@ -125,7 +128,7 @@ export class Call {
     try {
       sink = this.#init.downstream.respond(status, head)
     } catch (error) {
-      return this.fail(fail('call_interrupted', `the answer of the agent is invalid: ${codeOf(error)}`))
+      return this.fail(mayHaveRun('call_interrupted', `the answer of the agent is invalid: ${codeOf(error)}`))
     }
     this.#status = status
     this.#activeMs = this.#clock.monotonicMs()
@@ -149,7 +152,7 @@ export class Call {
     this.#bytes[direction] += bytes
     if (this.#bytes[direction] > callBytesMax) {
       const what = direction === 'sent' ? 'request' : 'answer'
-      this.fail(fail('payload_too_large', `the ${what} is larger than ${callBytesMax} bytes (relay.call_bytes)`))
+      this.fail(mayHaveRun('payload_too_large', `the ${what} is larger than ${callBytesMax} bytes (relay.call_bytes)`))
     }
     return this.#pay(bytes, this.#init.shares)
   }

@@ -1,12 +1,12 @@
 import { rateLimited } from '@rollcall/http'
-import { type EntityId, fail, type NodeId, ok, type Result } from '@rollcall/protocol'
+import { type Attempt, beforeSending, type EntityId, mayHaveRun, type NodeId, notRun, ok } from '@rollcall/protocol'
 import type { RequestSender } from '@rollcall/tunnel'
 import { ShortLivedMap } from '@rollcall/utils'
 import type { RelayInit } from '../../host.ts'
 import { Quota } from '../../quota.ts'
 import { Call, type CallInit, type CallResult, NOT_CONNECTED } from './call.ts'
 
-const STOPPING = fail('node_not_ready', 'the node is stopping; the request was not sent')
+const STOPPING = notRun('node_not_ready', 'the node is stopping; the request was not sent')
 
 /** Where calls go on. */
 export interface Senders {
@@ -51,7 +51,7 @@ export class Calls {
   }
 
   /** Starts a call. After a failure, nothing was sent and the downstream is untouched. */
-  start({ agent, node, downstream, headers, shares }: Dispatch, onDone?: (result: CallResult) => void): Result<Call> {
+  start({ agent, node, downstream, headers, shares }: Dispatch, onDone?: (result: CallResult) => void): Attempt<Call> {
     const isLocal = node === this.#senders.self
     // After agent_offline, the entry node may try another instance.
     if (this.#isClosed) return isLocal ? NOT_CONNECTED : STOPPING
@@ -59,9 +59,9 @@ export class Calls {
     if (sender === undefined) return NOT_CONNECTED
     const openCallsMax = this.#init.config.relay.openCalls
     if (this.#open.size >= openCallsMax)
-      return rateLimited(`the node has ${openCallsMax} open calls (relay.open_calls)`, 1)
+      return beforeSending(rateLimited(`the node has ${openCallsMax} open calls (relay.open_calls)`, 1))
     const own = isLocal ? this.#agents.enter(agent) : undefined
-    if (own?.ok === false) return own
+    if (own?.ok === false) return beforeSending(own)
     const call = new Call({ downstream, sender, headers, shares: own ? [...shares, own.value] : shares }, this.#init)
     const number = ++this.#lastNumber
     this.#open.set(number, call)
@@ -81,6 +81,6 @@ export class Calls {
 
   failAll(): void {
     for (const call of this.#open.values())
-      call.fail(fail('call_interrupted', 'the node stopped; the request may have run'))
+      call.fail(mayHaveRun('call_interrupted', 'the node stopped; the request may have run'))
   }
 }

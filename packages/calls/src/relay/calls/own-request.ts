@@ -1,7 +1,7 @@
 /** A request that this node itself sends into a tunnel. */
 import { PassThrough } from 'node:stream'
 import type { RelayedAnswer } from '@rollcall/module'
-import { fail, ok, type Result } from '@rollcall/protocol'
+import { type Attempt, mayHaveRun, ok } from '@rollcall/protocol'
 import type { Downstream } from './call.ts'
 import type { Calls, Dispatch } from './calls.ts'
 
@@ -11,7 +11,7 @@ export interface OwnRequest extends Omit<Dispatch, 'downstream'> {
 }
 
 /** Releases the shares at the end. */
-export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest): Promise<Result<RelayedAnswer>> =>
+export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest): Promise<Attempt<RelayedAnswer>> =>
   new Promise((resolve) => {
     // The reader of a watcher's answer joins the chunks itself. A stream of bytes would join them too, at each read.
     const body = new PassThrough({ readableObjectMode: text !== undefined })
@@ -22,7 +22,7 @@ export const sendOwn = (calls: Calls, { text, signal, ...dispatch }: OwnRequest)
     body.once('close', () => {
       signal.removeEventListener('abort', abort)
       for (const share of dispatch.shares) share.release()
-      resolve(fail('timeout', 'the agent did not answer in time'))
+      resolve(mayHaveRun('timeout', 'the agent did not answer in time'))
     })
     const downstream: Downstream = {
       body: text === undefined ? undefined : Buffer.from(text),

@@ -1,7 +1,7 @@
 /** Answers other nodes: passes their calls into the tunnels here, and tells them which tunnels those are. */
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Duplex } from 'node:stream'
-import { type EntityId, fail, type NodeId, parseEntityId } from '@rollcall/protocol'
+import { type EntityId, type NodeId, notRun, parseEntityId } from '@rollcall/protocol'
 import { canRespond, cut, endToEnd, HEADER, Receiver, refuse } from '@rollcall/tunnel'
 import type { Downstream } from '../calls/call.ts'
 import type { Calls } from '../calls/calls.ts'
@@ -72,7 +72,7 @@ export class PeerServer {
         (found) => canRespond(stream) && stream.respond({ ':status': 204, [JSON_HEADER]: toHeader(found) }),
         () => cut(stream),
       )
-    } else refuse(stream, fail('not_found', 'this node does not answer this request'))
+    } else refuse(stream, notRun('not_found', 'this node does not answer this request'))
   }
 }
 
