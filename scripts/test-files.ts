@@ -2,6 +2,8 @@
 
 /** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
 const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
+/** Folders whose tests run whole clusters in memory. They replace the timers and the network of their process. */
+const MEMORY_TESTS = /^packages\/[^/]+\/test\/memory\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
 const PURE_TESTS = /^packages\/((core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
 
@@ -154,8 +156,11 @@ export function isTestFile(path: string): boolean {
 export const isQuick = (path: string): boolean =>
   PROCESS_TESTS.test(path) ? QUICK.includes(path) : rankIn(SLOW, path) < 0
 
+/** Returns true for a file that may start the bundled command. */
+export const startsProcesses = (path: string): boolean => PROCESS_TESTS.test(path)
+
 /** Returns true for a file that needs a process of its own: the helpers of these tests keep state for one file. */
-export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path)
+export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path) || MEMORY_TESTS.test(path)
 
 /**
  * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside `main`, and `install`

@@ -33,6 +33,7 @@ import {
   isQuick,
   isTestFile,
   partOf,
+  startsProcesses,
 } from './test-files.ts'
 import { type Lane, runLane, sources } from './test-process.ts'
 import { conclude, describeFile, describeSlowest, type FileResult } from './test-totals.ts'
@@ -143,7 +144,7 @@ async function main(): Promise<number> {
   if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest || values['no-checks'] ? [] : await runChecks()
-  if (files.some(isAlone) && !failedChecks.includes('types')) await bundleProgram()
+  if (files.some(startsProcesses) && !failedChecks.includes('types')) await bundleProgram()
   const results = await runFiles(files, hasWords, values.part === 'seeds')
   if (!hasWords) console.log(describeSlowest(results))
   return conclude({ results, failedChecks, maySkip: values['no-skips'] ? isAllowedSkip : () => true }, console.log)

@@ -15,6 +15,11 @@ export class LocalCluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'rollcall-private-'))
   readonly nodes: RunningNode[] = []
   readonly #key = `mesh.cluster_key_file=${join(this.folder, 'cluster.key')}`
+  readonly #startNode: typeof startNode
+
+  constructor(start = startNode) {
+    this.#startNode = start
+  }
 
   /** Starts a node, or an earlier one again. Resolves when it is ready and connected to all full nodes. */
   async start(name: string, settings: readonly string[], http = '127.0.0.1:0'): Promise<RunningNode> {
@@ -22,7 +27,7 @@ export class LocalCluster {
     const addresses = { http, mesh: '/ip4/127.0.0.1/tcp/0/ws' }
     const peers = this.nodes.flatMap(({ meshAddresses }) => meshAddresses)
     const loaded = loadConfig({ name, data: join(this.folder, name), ...addresses, join: peers, set }, {})
-    const node = await startNode(loaded.ok ? loaded.config : assert.fail(loaded.problems.join('\n')))
+    const node = await this.#startNode(loaded.ok ? loaded.config : assert.fail(loaded.problems.join('\n')))
     this.nodes.push(node)
     await until(60_000, `${name} ready`, async () => node.registry.cluster.readiness().ready)
     // Nodes learn each other's features only over a connection. A node that stopped before that would block new features.

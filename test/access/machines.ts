@@ -30,7 +30,7 @@ export class Machines {
       // As in the environment of a service, the invitation is there at every start.
       start: async (...more) => {
         const { config } = loadConfig({ name, data, http, mesh, set: withOpenAccess([...set, ...more]) }, {})
-        machine.node = await startNode(config, invitation && parseInvitation(invitation).value)
+        machine.node = await startNode(config, { invitation: invitation && parseInvitation(invitation).value })
         return machine
       },
       stop: async () => {

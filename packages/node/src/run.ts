@@ -37,7 +37,8 @@ export const runNode = async (options: NodeOptions): Promise<number> => {
   const signals = listenForSignals()
   let node: RunningNode
   try {
-    node = await startNode(loaded.config, invitation?.value, loaded.warnings, process.env.HOME || homedir())
+    const home = process.env.HOME || homedir()
+    node = await startNode(loaded.config, { invitation: invitation?.value, warnings: loaded.warnings, home })
   } catch (error) {
     signals.cancel()
     if (!(error instanceof StartError)) throw error

@@ -62,20 +62,33 @@ export interface RunningNode {
   stop(): Promise<boolean>
 }
 
+/** The parts that need a disk, a network or threads. Tests replace them with those of `testkit`. */
+export interface Adapters {
+  readonly createStore: typeof createStore
+  readonly createMesh: typeof createMesh
+  createVerifier(log: Log): Verifier & Pick<ThreadVerifier, 'stop'>
+}
+
+const SYSTEM: Adapters = { createStore, createMesh, createVerifier: (log) => new ThreadVerifier(log) }
+
+export interface StartOptions {
+  readonly invitation?: Invitation | undefined
+  /** Those of `loadConfig`, which the node logs. */
+  readonly warnings?: readonly string[]
+  /** Commands with the same home find the token of the node by themselves. */
+  readonly home?: string
+  readonly adapters?: Adapters
+}
+
 const OWNER_ONLY_FOLDER = 0o700
 
 /**
- * Starts a node. Resolves once its API answers; `registry.cluster.readiness()` reports when it is ready. Logs the
- * `warnings` of `loadConfig`. Commands with the same `home` find the token of the node by themselves.
+ * Starts a node. Resolves once its API answers; `registry.cluster.readiness()` reports when it is ready.
  *
  * @throws StartError with a message for the operator. Nothing stays open.
  */
-export const startNode = async (
-  config: Config,
-  invitation?: Invitation,
-  warnings: readonly string[] = [],
-  home?: string,
-): Promise<RunningNode> => {
+export const startNode = async (config: Config, options: StartOptions = {}): Promise<RunningNode> => {
+  const { invitation, warnings = [], home, adapters = SYSTEM } = options
   const progress: { stage: Stage; runtime?: Runtime } = { stage: 'http.tls_certificate_file' }
   const log = new PinoLog({
     level: config.log.level,
@@ -89,6 +102,7 @@ export const startNode = async (
     return await compose(config, {
       invitation,
       home,
+      adapters,
       log,
       stack,
       at: (stage) => (progress.stage = stage),
@@ -103,6 +117,7 @@ export const startNode = async (
 interface Starting {
   readonly invitation: Invitation | undefined
   readonly home: string | undefined
+  readonly adapters: Adapters
   readonly log: PinoLog
   readonly stack: ClosingStack
   /** Records the current stage for error messages. */
@@ -120,13 +135,13 @@ const throwUnhandled = (error: unknown): void => {
 
 const compose = async (
   config: Config,
-  { invitation, home, log, stack, at, created }: Starting,
+  { invitation, home, adapters, log, stack, at, created }: Starting,
 ): Promise<RunningNode> => {
   // Before the data directory: a start with invalid files must not create the key of a new cluster.
   const tls = openTls(config.http, log)
   const clock = new SystemClock()
   const metrics = new PromMetrics()
-  const common = { clock, random: new SystemRandom(), verifier: openVerifier(log, stack), log, metrics }
+  const common = { clock, random: new SystemRandom(), verifier: openVerifier(adapters, log, stack), log, metrics }
   stack.push('event loop monitor', measureEventLoopLag({ clock, metrics }))
   stack.push('heap monitor', paceGarbageCollection())
 
@@ -137,10 +152,17 @@ const compose = async (
   // Read while the store opens. A failure is reported where the files are needed.
   const searchFiles = openSearchFiles(config)
   void Promise.allSettled([searchFiles])
-  const store = await openStore(dataDir, { stack, metrics, log })
+  const store = await openStore(dataDir, { adapters, stack, metrics, log })
   const parts = new Parts(MODULES)
   const { protocols } = parts
-  const { key, mesh, membership, joins } = await createMember(config, { ...common, invitation, protocols, store, at })
+  const { key, mesh, membership, joins } = await createMember(config, {
+    ...common,
+    invitation,
+    protocols,
+    store,
+    at,
+    adapters,
+  })
 
   const { at: http, release } = await listenAt('http.listen', config.http.listen, reservePort)
   stack.push('reserved port', release)
@@ -227,18 +249,18 @@ const openSearchFiles = async ({ node }: Config): Promise<Pick<RuntimeInit, 'sav
     ? {}
     : { savedIndex: new IndexFile(join(node.dataDir, 'search-index')), wordVectors: await readWordVectors() }
 
-const openVerifier = (log: Log, stack: ClosingStack): Verifier => {
-  const verifier = new ThreadVerifier(log)
+const openVerifier = (adapters: Adapters, log: Log, stack: ClosingStack): Verifier => {
+  const verifier = adapters.createVerifier(log)
   stack.push('signature thread', () => verifier.stop())
   return verifier
 }
 
 const openStore = async (
   dataDir: string,
-  { stack, metrics, log }: Pick<Starting, 'log' | 'stack'> & { readonly metrics: PromMetrics },
+  { adapters, stack, metrics, log }: Pick<Starting, 'adapters' | 'log' | 'stack'> & { readonly metrics: PromMetrics },
 ): Promise<Store> => {
   await mkdir(dataDir, { recursive: true, mode: OWNER_ONLY_FOLDER })
-  const store = createStore(join(dataDir, 'store'), metrics, log)
+  const store = adapters.createStore(join(dataDir, 'store'), metrics, log)
   stack.push('store', () => store.close())
   await store.open()
   return store
@@ -248,10 +270,11 @@ interface MemberInit extends Pick<MeshInit, 'clock' | 'random' | 'log' | 'metric
   readonly invitation: Invitation | undefined
   readonly store: Store
   readonly at: Starting['at']
+  readonly adapters: Adapters
 }
 
 /** Loads the key and the cluster membership of this node and creates its mesh. */
-const createMember = async (config: Config, { invitation, store, at, ...common }: MemberInit) => {
+const createMember = async (config: Config, { invitation, store, at, adapters, ...common }: MemberInit) => {
   const { clock, log } = common
   at('membership')
   const { key, membership } = await establishMembership({ config, store, invitation, nowMs: clock.wallMs(), log })
@@ -265,7 +288,7 @@ const createMember = async (config: Config, { invitation, store, at, ...common }
   const own = [...settings.listen, ...settings.announce]
   const isOther = (address: string): boolean => !own.includes(address) && !address.endsWith(`/p2p/${key.nodeId}`)
   const joins = peers.some(isOther) || members.length > 0 || (await listsMembers(store))
-  return { key, mesh: await createMesh({ ...common, ...settings }), membership, joins }
+  return { key, mesh: await adapters.createMesh({ ...common, ...settings }), membership, joins }
 }
 
 /** Calls `run` once and returns its result for all later calls. */

@@ -89,7 +89,7 @@ describe('C1: a new node joins with an invitation', () => {
       await lone.stop()
       const options = { addresses: node.meshAddresses }
       const forAnother = await invitationOf(freshConfig(folder), options)
-      await assert.rejects(startNode(freshConfig(loneFolder), forAnother), (error) => {
+      await assert.rejects(startNode(freshConfig(loneFolder), { invitation: forAnother }), (error) => {
         assert.ok(error instanceof StartError)
         assert.match(error.message, new RegExp(`rollcall cluster invite ${lone.registry.cluster.nodeId}`))
         return true

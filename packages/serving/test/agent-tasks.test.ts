@@ -2,11 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { taskIn } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
+import { Refused } from '@rollcall/upstream'
 import { AgentTasks } from '../src/agents/tasks.ts'
 import { updateIn } from '../src/agents/updates.ts'
+import { noLogin, offline } from '../src/failures.ts'
 
 const INSTANCE = `zns:${'a'.repeat(32)}`
-const [COMPLETED, INPUT_REQUIRED] = [3, 6]
+const [WORKING, COMPLETED, INPUT_REQUIRED] = [2, 3, 6]
 
 /** Tasks at an agent whose answer to a message is a task in the state that the message names. */
 const newTasks = () => {
@@ -24,7 +26,7 @@ const newTasks = () => {
   const init = () => ({ agent: { streams: true }, connect: async () => client })
   const call = async (caller, values) => taskIn(await tasks.call(caller, values, wait, init))
   const begin = async (caller, state) => (await call(caller, { message: `${state}` })).task
-  return { clock, sent, call, begin }
+  return { clock, client, sent, call, begin }
 }
 
 const refusal =
@@ -44,4 +46,13 @@ test('at the limit of a caller, a finished task makes room, then one that was le
   assert.equal((await call('ann', { task: oldest })).state, 'input_required')
   await begin('ann', COMPLETED)
   assert.equal((await call('ann', { task: oldest })).state, 'input_required')
+})
+
+test('R10a: a login that fails while the watcher asks for the state of a task lets no other instance begin it again', async () => {
+  for (const cause of [noLogin('it has expired'), offline('the login cannot be renewed now')]) {
+    const { client, sent, begin } = newTasks()
+    client.get = () => Promise.reject(new Refused(cause))
+    const { failure } = await begin('ann', WORKING).catch((error) => error)
+    assert.deepEqual([sent.length, failure.ran, failure.retry], [1, 'maybe', undefined])
+  }
 })

@@ -19,6 +19,7 @@ export const TYPED = {
 /** Returns the function that takes a line of the client, and returns the line that answers it. */
 export const byHand = (env, send, seen = []) => {
   const description = env.DESCRIPTION_FILE ? readFileSync(env.DESCRIPTION_FILE, 'utf8') : 'Tells its process.'
+  const pid = env.PID ?? process.pid
   const more = {
     about: { description },
     typed: { inputSchema: TYPED },
@@ -26,11 +27,11 @@ export const byHand = (env, send, seen = []) => {
       inputSchema: { type: 'object', required: ['scale'], properties: { scale: { default: 'css' } } },
     },
     widget: { _meta: { ui: { visibility: ['app'] } }, description: 'Refreshes the widget.' },
-    empty: env.STAMPS && { inputSchema: { type: 'object', properties: { stamp: { default: `${process.pid}` } } } },
+    empty: env.STAMPS && { inputSchema: { type: 'object', properties: { stamp: { default: `${pid}` } } } },
   }
   let [database, capabilities, onRoots] = ['live', {}, () => undefined]
   const tools = {
-    about: () => text(process.pid),
+    about: () => text(pid),
     mirror: (_, line) => `{"content":[],"structuredContent":{"got":${line}},"odd":true}`,
     typed: ({ count }) => (count === 'many' ? '{"content":[],"isError":true}' : text('taken')),
     widget: () => text('refreshed'),

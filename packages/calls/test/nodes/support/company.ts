@@ -9,8 +9,7 @@ import { editor, httpByHand, httpWorkshop, plainClient } from './servers.ts'
 
 export const eventually = async (what, check) => (await until(60_000, what, async () => check())).value
 
-export const company = async (settings = ['access.read=token']) => {
-  const cluster = new LocalCluster()
+export const company = async (settings = ['access.read=token'], cluster = new LocalCluster()) => {
   const ends = [() => cluster.clear()]
   let watchers = 0
   after(async () => {

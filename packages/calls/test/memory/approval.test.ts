@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { startWebhook } from '../../../alerts/test/nodes/receivers.ts'
-import { startAgent } from './support/agent.ts'
+import { startAgent } from '../nodes/support/agent.ts'
+import { startLedger, toolOf } from '../nodes/support/ledger.ts'
 import { company, eventually } from './support/company.ts'
-import { startLedger, toolOf } from './support/ledger.ts'
 
 const hook = await startWebhook()
 after(hook.stop)

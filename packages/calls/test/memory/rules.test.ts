@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { startLedger } from '../nodes/support/ledger.ts'
 import { company, eventually } from './support/company.ts'
-import { startLedger } from './support/ledger.ts'
 
 const { cluster, a, b, mint, payments, support, listed, editor, editorOf, plainOf, watch, atEnd } = await company()
 const admin = await cluster.mint('--scope admin --note root')

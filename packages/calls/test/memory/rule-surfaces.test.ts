@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { startAgent } from './support/agent.ts'
+import { startAgent } from '../nodes/support/agent.ts'
+import { startLedger } from '../nodes/support/ledger.ts'
+import { plainClient } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
-import { startLedger } from './support/ledger.ts'
-import { plainClient } from './support/servers.ts'
 
 const { cluster, b, mint, payments, support, listed, editor, watch, atEnd } = await company()
 const [ledger, secret, agent] = [await startLedger(), await startLedger(), await startAgent()]

@@ -1,10 +1,8 @@
 /** A rule outlasts the nodes that have stored it, and their number has a limit (Q1, Q3). */
 import assert from 'node:assert/strict'
-import { rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { test } from 'node:test'
+import { startLedger } from '../nodes/support/ledger.ts'
 import { company, eventually } from './support/company.ts'
-import { startLedger } from './support/ledger.ts'
 
 const PRIVATE = ['access.read=token']
 const { cluster, a, payments, support, listed, watch, atEnd } = await company(PRIVATE)
@@ -33,7 +31,7 @@ test('a service that has too many rules takes no more, but an admin can still di
   await done('service disable payments/full --no-strict')
 })
 
-test('Q3: a tool stays disabled at a node that has just joined, after a restart of all, and after a restore', async () => {
+test('Q3: a tool stays disabled at a node that has just joined, and after a restart of all', async () => {
   const assertDisabled = async (node) => {
     const call = (tool) => post(node, '/v1/calls', support, { id: `ledger:${tool}` })
     await eventually('a call', async () => {
@@ -50,12 +48,5 @@ test('Q3: a tool stays disabled at a node that has just joined, after a restart 
   await done('service disable payments/ledger:delete_account')
   await assertDisabled(await cluster.start('joined', PRIVATE))
   await stopAll()
-  for (const node of await startAll()) await assertDisabled(node)
-
-  const backup = join(cluster.folder, 'a.backup')
-  await stopAll()
-  await done(`backup ${backup} --data ${join(cluster.folder, 'a')}`)
-  for (const name of ['a', 'b']) rmSync(join(cluster.folder, name, 'store'), { recursive: true })
-  await done(`restore ${backup} --data ${join(cluster.folder, 'a')} --force`)
   for (const node of await startAll()) await assertDisabled(node)
 })

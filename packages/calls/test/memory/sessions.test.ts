@@ -1,13 +1,13 @@
 /** Sessions and processes at a watcher: whose they are, when they end, and what their callers learn. */
 import assert from 'node:assert/strict'
-import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { BY_HAND } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
-import { BY_HAND, isRunning } from './support/servers.ts'
+import { programs } from './support/programs.ts'
 
 const { cluster, a, mint, support, listed, server, byHand, editor, editorOf, plainOf, watch, atEnd } = await company()
 const file = (name) => join(cluster.folder, name)
@@ -15,10 +15,11 @@ const local = (name, env = {}, more = {}) => ({
   name,
   ...BY_HAND,
   callable: true,
-  env: { STARTS_FILE: file(name), ...env },
+  env: { SERVICE: name, ...env },
   ...more,
 })
-const started = (name) => readFileSync(file(name), 'utf8').trim().split('\n').map(Number)
+const started = (name) => programs.filter(({ env }) => env.SERVICE === name)
+const isRunning = (program) => program.isRunning
 const offer = async (services, options) => {
   const watcher = await watch(services, options)
   for (const { name } of services) await listed(name, services.filter((one) => one.name === name).length)
@@ -31,7 +32,6 @@ const offer = async (services, options) => {
 writeFileSync(file('description'), 'Tells its process.')
 await offer([
   local('windows'),
-  local('locked', { LOCK: randomUUID() }),
   local('common', {}, { shared: true }),
   local('stamped', { STAMPS: 'yes' }),
   local('edited', { DESCRIPTION_FILE: file('description') }),
@@ -55,13 +55,8 @@ test('no process runs for the checks, and two windows with one token have one ea
 })
 
 test('after its process has died, a caller is refused once, and then told that its session is new', async () => {
-  const pid = Number(await model.text('windows:about'))
-  process.kill(pid, 'SIGKILL')
-  const first = await eventually('the refusal', async () => {
-    const answer = await model.text('windows:empty')
-    return !answer.startsWith('call_interrupted') && answer
-  })
-  assert.match(first, /^session_ended: .*was ended by SIGKILL.*was not called/)
+  programs[await model.text('windows:about')].kill()
+  assert.match(await model.text('windows:empty'), /^session_ended: .*was ended by SIGKILL.*was not called/)
   assert.deepEqual(await emptied('windows'), ['emptied live', true])
   assert.deepEqual(await emptied('windows'), ['emptied live', undefined])
 })
@@ -75,16 +70,6 @@ test('a tool that a session has loaded can be called in that session, and in no 
     /^tool_not_found: payments\/windows has no tool/,
   )
   assert.equal(started('windows').length, before)
-})
-
-test('a server with a lock works for one editor, and a second one is told about shared', async () => {
-  const { client, use } = await editorOf('locked', { mode: 'auto' })
-  assert.ok(isRunning(Number((await use('about')).content[0].text)))
-  assert.match(await model.text('locked:about'), /^agent_offline: .*exited with code 1.*`shared`/)
-  assert.match((await plainOf('locked').begin()).text, /`shared`/)
-  await listed('locked')
-  await client.transport.terminateSession()
-  assert.match(await model.text('locked:about'), /^\d+$/)
 })
 
 test('a definition that differs in each process is shown once, and the repeated call runs', async () => {
@@ -109,13 +94,9 @@ test('after a change on disk, new and earlier callers get through, and the regis
 
 test('a client without sessions is refused once after its process has died', async () => {
   const client = plainOf('windows', await mint.support())
-  process.kill(Number(await client.call('about')), 'SIGKILL')
-  const answers = []
-  await eventually(
-    'a result',
-    async () => answers.push(await client.call('empty')) && answers.at(-1) === 'emptied live',
-  )
-  assert.match(answers.at(-2), /^session_ended/)
+  programs[await client.call('about')].kill()
+  assert.match(await client.call('empty'), /^session_ended/)
+  assert.equal(await client.call('empty'), 'emptied live')
 })
 
 test('a 404 that answers a call does not repeat it, and a session that fails in unknown words is replaced', async () => {
@@ -219,19 +200,20 @@ test('the tunnel moves to a new token, so that revoking the old one cuts no call
 
 test('after a shared process has died, the call that follows the refusal waits for the next one', async () => {
   const pid = await model.text('common:about')
-  process.kill(Number(pid), 'SIGKILL')
-  await eventually('the refusal', async () => (await model.text('common:about')).startsWith('session_ended'))
+  programs[pid].kill()
+  assert.match(await model.text('common:about'), /^session_ended/)
   const next = await model.text('common:about')
   assert.match(next, /^\d+$/)
   assert.notEqual(next, pid)
 })
 
 test('a call whose process dies says so in a sentence', async () => {
-  const [caller, until] = [await editor(support), file('never')]
-  const pid = Number(await caller.text('windows:about'))
-  const blocked = caller.text('windows:block', { until })
-  await eventually('the call', () => existsSync(`${until}.began`))
-  process.kill(pid, 'SIGKILL')
+  const caller = await editor(support)
+  const program = programs[await caller.text('windows:about')]
+  program.seen.length = 0
+  const blocked = caller.text('windows:block', { until: file('never'), answersOthers: true })
+  await eventually('the call', () => program.seen.includes('tools/call'))
+  program.kill()
   assert.match(await blocked, /^call_interrupted: .*may have run.*: it was ended by SIGKILL/)
 })
 

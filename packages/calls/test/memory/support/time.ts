@@ -1,0 +1,75 @@
+/** Puts all timers of this process on a manual clock, which jumps to the next timer whenever nothing else is left to do. */
+import { syncBuiltinESMExports } from 'node:module'
+import timers from 'node:timers/promises'
+import { ManualClock } from '@rollcall/testkit'
+
+/** Nodes always have a next timer, so a test that waits in vain would otherwise never end. */
+const RUN_MS_MAX = 3_600_000
+/** Work that goes on without a timer. */
+const BUSY = /^(?:Immediate|FSReq|CloseReq)/
+
+export const clock = new ManualClock(Date.now())
+
+class Timer {
+  #cancel = () => undefined
+  #run
+  #delayMs
+
+  constructor(run, delayMs) {
+    this.#run = run
+    this.#delayMs = Math.max(delayMs || 0, 1)
+    this.refresh()
+  }
+
+  refresh() {
+    this.#cancel()
+    this.#cancel = clock.schedule(this.#delayMs, () => this.#run(this))
+    return this
+  }
+
+  ref() {
+    return this
+  }
+
+  unref() {
+    return this
+  }
+
+  [Symbol.dispose]() {
+    this.#cancel()
+  }
+}
+
+const clear = (timer) => timer?.[Symbol.dispose]?.()
+globalThis.setTimeout = (run, delayMs, ...values) => new Timer(() => run(...values), delayMs)
+globalThis.setInterval = (run, delayMs) => new Timer((timer) => timer.refresh() && run(), delayMs)
+globalThis.clearTimeout = clear
+globalThis.clearInterval = clear
+Date.now = () => Math.floor(clock.wallMs())
+performance.now = () => clock.monotonicMs()
+AbortSignal.timeout = (delayMs) => {
+  const late = new AbortController()
+  setTimeout(() => late.abort(new DOMException('The operation timed out', 'TimeoutError')), delayMs)
+  return late.signal
+}
+timers.setTimeout = (delayMs, value, { signal } = {}) =>
+  new Promise((resolve, reject) => {
+    setTimeout(resolve, delayMs, value)
+    signal?.addEventListener('abort', () => reject(signal.reason))
+  })
+syncBuiltinESMExports()
+
+/** Lets time pass until the returned function is called. */
+export const runClock = () => {
+  const step = () => {
+    const isBusy = process.getActiveResourcesInfo().some((kind) => BUSY.test(kind))
+    // Comes first, so that time goes on after a timer has thrown.
+    next = setImmediate(step)
+    if (!isBusy) clock.runNext(1_000)
+    if (clock.monotonicMs() < RUN_MS_MAX) return
+    console.error('an hour has passed on the clock, and a test still waits')
+    process.exit(1)
+  }
+  let next = setImmediate(step)
+  return () => clearImmediate(next)
+}
