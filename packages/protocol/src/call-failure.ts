@@ -79,8 +79,11 @@ export const callFailureIn = (fields: JsonObject, messageCharsMax = MESSAGE_CHAR
   if (typeof error !== 'string') return undefined
   const code = Object.hasOwn(ERRORS, error) ? (error as ErrorCode) : 'call_interrupted'
   const message = typeof fields.message === 'string' ? cutText(fields.message, messageCharsMax) : 'the call failed'
-  const details = isJsonObject(fields.details) ? fields.details : undefined
-  const { ran, retry } = fields.ran === undefined ? asMeantByRelease050(code, details) : fields
+  const given = isJsonObject(fields.details) ? fields.details : {}
+  const { ran, retry } = fields.ran === undefined ? asMeantByRelease050(code, given) : fields
+  // Callers get `ran` in place of these two.
+  const { no_room: _room, was_sent: _sent, ...rest } = given
+  const details = Object.keys(rest).length > 0 ? rest : undefined
   if (ran !== 'no') return mayHaveRun(code, message, details)
   const known = RETRIES.find((one) => one === retry)
   const failure = notRun(code, message, details)
@@ -103,7 +106,7 @@ const REFUSALS: readonly ErrorCode[] = [
 /** That release sends neither `ran` nor `retry`. */
 const asMeantByRelease050 = (
   code: ErrorCode,
-  details: JsonObject = {},
+  details: JsonObject,
 ): { readonly ran: CallFailure['ran']; readonly retry?: Retry } => {
   if (code === 'rate_limited' && details.no_room === true) return { ran: 'no', retry: 'other_then_same' }
   if (code === 'login_required' && details.was_sent !== true) return { ran: 'no', retry: 'login_holder' }

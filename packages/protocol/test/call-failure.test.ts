@@ -66,6 +66,8 @@ test('R10a: unknown values of ran and retry allow no repeat', () => {
 test('R10a: a caller gets ran and no retry, and other words never turn maybe into no', () => {
   const line = failureLine(withRetry('other_instance', notRun('agent_offline', 'away')))
   assert.deepEqual(JSON.parse(line), { error: 'agent_offline', message: 'away', ran: 'no' })
+  const refused = JSON.parse(envelopeFailureLine(notRun('login_required', 'refused', { url: 'here' })))
+  assert.deepEqual(callFailureIn(refused).details, { url: 'here' })
   const broken = mayHaveRun('timeout', 'late')
   assert.equal(beforeSending(broken).ran, 'maybe')
   assert.equal(reworded(broken, fail('tool_not_found', 'hidden')).ran, 'maybe')
