@@ -107,7 +107,7 @@ export function readPackage(folder: string, files: readonly RepoFile[]): Package
     references: (config.references ?? []).map(({ path }) => path.replace(/^\.\.\//, '')).sort(),
     imports: importsOf(sources),
     // Tests on whole nodes use the packages above their own.
-    testImports: importsOf(tests.filter(({ path }) => !path.startsWith(`${base}test/nodes/`))),
+    testImports: importsOf(tests.filter(({ path }) => !/^test\/(?:nodes|memory)\//.test(path.slice(base.length)))),
     strays: sources
       .filter(({ path, text }) => specifiersOf(text).some((specifier) => leavesPackage(path, specifier)))
       .map(({ path }) => path),
