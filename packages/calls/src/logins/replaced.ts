@@ -5,8 +5,16 @@
 
 import { createHash } from 'node:crypto'
 import type { CatalogService, EntityView, Principal, Registry, RequestContext, RulePlan } from '@rollcall/core'
-import type { AccountHolders } from '@rollcall/protocol'
-import { type Failure, fail, ok, type Result, setRule } from '@rollcall/protocol'
+import {
+  type AccountHolders,
+  type Failure,
+  fail,
+  notRun,
+  ok,
+  type Result,
+  setRule,
+  withRetry,
+} from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { lastingSubjectOf } from './ended.ts'
 
@@ -15,7 +23,10 @@ export interface Account {
   readonly service: CatalogService
 }
 
-export const REPLACED = fail('login_required', 'you have not connected your account at a watcher that answers')
+export const REPLACED = withRetry(
+  'login_holder',
+  notRun('login_required', 'you have not connected your account at a watcher that answers'),
+)
 
 const accountOf = (registry: Registry, { caller, service }: Account): Pick<AccountHolders, 'kind' | 'account'> => ({
   kind: 'account',
