@@ -56,6 +56,36 @@ test('the check of modules fires on each way to do so, in every module', () => {
   assert.equal(faultsOf('gateway', 'entity.status'), 0)
 })
 
+/** The codec, and the merge of concurrent changes. */
+const KNOWS_STORED_RULES = /^packages\/(?:protocol\/src\/rule(?:-codec)?\.ts|core\/src\/rules\/)/
+/** Only through these can a file get hold of a rule as it is stored. The registry's port has only typed ones. */
+const GETS_STORED_RULES =
+  /\b(?:RuleKey|RuleDraft|StoredRule|SignedRule|RulePlan|decodeRule|setRule|endRule|new Rules)\b|\brules\.(?:merged|changes?|items|add)\b/
+/** The items of a sync have an `item` too, so that name counts only on something that looks like a rule. */
+const RAW_FIELD =
+  /\bisOn\b|\.values\b(?!\()|[{,]\s*values\s*[:,}]|(?:rule|change|draft|key|stored|merged)\w*\)?\??\.item\b|\{[^{}]*\b(?:kind|isOfAdmin)\b[^{}]*\bitem\b|\(\{ item \}\)/i
+
+const readsRawFields = ({ path, text }) => {
+  const code = text.replace(/\/\*.*?\*\/|\/\/[^\n]*/gs, '')
+  const isOnNode = /^packages\/(?!dashboard)[^/]+\/src\//.test(path)
+  return isOnNode && !KNOWS_STORED_RULES.test(path) && GETS_STORED_RULES.test(code) && RAW_FIELD.test(code)
+}
+
+test('only the codec and the merge use the fields in which a rule is stored', () => {
+  assert.deepEqual(
+    files.filter(readsRawFields).map(({ path }) => path),
+    [],
+  )
+  for (const use of [
+    'rule.isOn',
+    'change.item',
+    'rule.values.length',
+    '({ kind, item }) => item',
+    '{ ...key, values: [] }',
+  ])
+    assert.ok(readsRawFields({ path: 'packages/calls/src/a.ts', text: `let rule: StoredRule; ${use}` }), use)
+})
+
 test('the build at the root knows every package', () => {
   const { references }: { references: { path: string }[] } = JSON.parse(textOf('tsconfig.json'))
   const expected = [...folders.map((folder) => `./packages/${folder}`), './scripts']

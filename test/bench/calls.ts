@@ -7,6 +7,7 @@ import { flood } from './calls/flood.ts'
 import { frameworks } from './calls/frameworks.ts'
 import { gateways } from './calls/gateways.ts'
 import { greeting } from './calls/greeting.ts'
+import { guards } from './calls/guards.ts'
 import { kills } from './calls/kills.ts'
 import { loginConformance } from './calls/login-conformance.ts'
 import { logins } from './calls/logins.ts'
@@ -75,6 +76,12 @@ export const calls = [
   },
   { name: 'greeting', what: '`initialize` at /mcp with 8,327 callable tools, beside `ping`', run: greeting },
   { name: 'rules', what: 'a call and a search with 10,000 rules, beside 1,000', run: rules },
+  {
+    name: 'guards',
+    argument: 'VERSION',
+    what: 'a call with 10,000 rules and 5,000 tokens, beside a release, and a call with a guard beside one without',
+    run: guards,
+  },
   {
     name: 'bridge',
     what: 'start and memory of `rollcall mcp`, beside an official server and an idle process',

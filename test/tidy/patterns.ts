@@ -18,7 +18,7 @@ export type PatternRule = {
   sample: { path: string; bad: string[]; good: string[] }
 }
 
-const isPure = (path: string): boolean => /^packages\/(?:protocol|core|search)\/src\//.test(path)
+const isPure = (path: string): boolean => /^packages\/(?:protocol|core|access|search)\/src\//.test(path)
 
 export const patternRules: readonly PatternRule[] = [
   {

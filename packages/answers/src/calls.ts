@@ -22,17 +22,23 @@ export const LoggedCallSchema = Type.Object({
   at: Type.String({ format: 'date-time' }),
   actor: Type.Object({ subject: Type.String(), note: Type.String(), address: Type.String() }),
   service: Type.String(),
-  tool: Type.String(),
+  tool: Type.String({ description: 'Or the MCP method. For the relay, relay/ and the HTTP method.' }),
   outcome: Type.String({
     description: 'ok, tool_error, canceled or the code of an error. unfinished: it runs, or its node crashed.',
   }),
   refusal: Type.Optional(
     Type.String({
       description:
-        'Why the outcome is forbidden: disabled, not_allowed, not_approved, other_watcher, not_offered, missing_scope, not_read_only or by_instance.',
+        'Why the outcome is forbidden: disabled, not_allowed, not_approved, other_watcher, not_offered, not_selected, missing_scope, not_read_only, guard, guarded, only_for_nodes or by_instance.',
     }),
   ),
   instance: Type.Optional(Type.Object(INSTANCE, { description: 'Absent if no instance took the call.' })),
+  guard: Type.Optional(
+    Type.Object({
+      verdict: Type.String({ description: 'allowed, refused, or failed if a guard gave none.' }),
+      duration_ms: Type.Integer(),
+    }),
+  ),
   request_id: Type.Optional(Type.String({ description: 'A caller can choose it, so it need not be unique.' })),
   duration_ms: Type.Optional(Type.Integer()),
   traceparent: Type.Optional(Type.String()),

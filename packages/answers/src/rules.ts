@@ -111,3 +111,18 @@ export const ApprovedSchema = Type.Object({
   tools: Type.Integer(),
 })
 export type ApprovedJson = Static<typeof ApprovedSchema> & RuleOutcomeJson
+
+export const CanSchema = Type.Object({
+  allowed: Type.Boolean(),
+  caller: Type.String(),
+  target: Type.String(),
+  reason: Type.String({ description: 'Why, in words.' }),
+  refusal: Type.Optional(Type.String({ description: 'As in the log of calls, or not_found.' })),
+  remedy: Type.Optional(Type.String()),
+  rule: Type.Optional(
+    Type.Object(RuleSchema.properties, { description: 'The rule that decides, if a single one does.' }),
+  ),
+  guards: Type.Array(Type.String(), { description: 'The tools that still decide each allowed call.' }),
+  obstacle: Type.Optional(Type.String({ description: 'Why an allowed call would fail now.' })),
+})
+export type CanJson = Static<typeof CanSchema>

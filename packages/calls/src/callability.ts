@@ -9,8 +9,10 @@ import {
   fingerprintsOf,
   isOffered,
   policyAt,
+  type Refusal,
   refusalOfAll,
   rightsOf,
+  serviceIn,
   toolOrUse,
   UNLIMITED,
   USE,
@@ -25,12 +27,13 @@ import {
   routeRankOf,
 } from '@rollcall/core'
 import type { BlockedService, CallState, Obstacle } from '@rollcall/module'
-import type { EntityId } from '@rollcall/protocol'
+import type { EntityId, Guard } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
+import { guardDown, noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
 import { offerOf, tunnelOf } from './offer.ts'
 import type { OfferedService, OfferedServices } from './offered-services.ts'
 import type { Relay } from './relay/relay.ts'
+import { askerOf } from './sending/guards.ts'
 
 const CALLABLE: CallState = { callable: true }
 
@@ -69,7 +72,26 @@ export class Callability {
 
   /** Takes an instance that is offered. */
   obstacleOf(entity: EntityView): Obstacle | undefined {
-    const refusal = refusalOfAll(this.registry, entity)
+    return this.#ownObstacle(entity, refusalOfAll(this.registry, entity)) ?? this.#guardObstacle(entity)
+  }
+
+  #guardObstacle(entity: EntityView): Obstacle | undefined {
+    const { registry } = this
+    if (registry.rules.size === 0) return undefined
+    const canAsk = ({ guard }: Guard): boolean => {
+      const service = serviceIn(registry, guard)
+      const answers = (one: EntityView): boolean =>
+        service !== undefined &&
+        fingerprintsOf(one).has(guard.tool) &&
+        decide(registry, askerOf(service), one, { kind: 'guard', name: guard.tool }).ok &&
+        this.#ownObstacle(one, undefined) === undefined
+      return service !== undefined && registry.catalog.entities(service.id).some(answers)
+    }
+    const down = policyAt(registry, entity).guards.find((rule) => !canAsk(rule))
+    return down && guardDown(down)
+  }
+
+  #ownObstacle(entity: EntityView, refusal: Refusal | undefined): Obstacle | undefined {
     const ruled = refusal && { reason: refusal.reason, cause: refusal.message, remedy: refusal.remedy }
     if (ruled?.reason === 'disabled') return ruled
     if (!isRouted(entity)) return notRunning(entity)

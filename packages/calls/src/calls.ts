@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { type NamedTool, scopeOf, scopeRefusal, toolOrUse } from '@rollcall/access'
-import type { CatalogService, EntityView } from '@rollcall/core'
+import type { CatalogService } from '@rollcall/core'
 import { partOfHeap } from '@rollcall/http'
 import {
   type Attempt,
@@ -17,7 +17,7 @@ import {
 } from '@rollcall/protocol'
 import { LruMap, ShortLivedMap } from '@rollcall/utils'
 import type { CallsHost } from './host.ts'
-import type { CallRecorder, Recording } from './log/recorder.ts'
+import type { CallRecorder, Met, Recording } from './log/recorder.ts'
 import { onToolsOf } from './logins/stand-in.ts'
 import { ResourceLinks } from './resource-links.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
@@ -75,12 +75,17 @@ export class Calls {
     const name = calledTool(message) ?? (method === undefined || UNLOGGED.test(method) ? undefined : method)
     if (name === undefined) return this.#limited(call, service)
     const { id, end } = this.#recorder.begin(call, { service, name })
-    const served: EntityView[] = []
-    const logged: McpCall = { ...call, callId: id, onServed: (entity) => served.push(entity) }
+    const met: Met = {}
+    const logged: McpCall = {
+      ...call,
+      callId: id,
+      onServed: (entity) => Object.assign(met, { served: met.served ?? entity }),
+      onGuarded: (guard) => Object.assign(met, { guard }),
+    }
     const denial = scopeRefusal(call.caller)
     const result = denial ? beforeSending(denial) : await this.#limited(logged, service).catch(endWith(end))
-    if (result.ok) end(result.value, undefined, served[0])
-    else end(result === CANCELED ? 'canceled' : result.code, result, served[0])
+    if (result.ok) end(result.value, undefined, met)
+    else end(result === CANCELED ? 'canceled' : result.code, result, met)
     return result
   }
 

@@ -1,7 +1,8 @@
 /** Why no call passes to an instance, and what its team can do. Every surface shows these words (R13). */
+import { titleOfScope } from '@rollcall/access'
 import { type CatalogService, type EntityView, healthIn, titleOf } from '@rollcall/core'
 import type { Obstacle } from '@rollcall/module'
-import { type CallObstacle, cutText } from '@rollcall/protocol'
+import { type CallObstacle, cutText, type Guard, identityOf } from '@rollcall/protocol'
 
 const NAME_CHARS_MAX = 60
 
@@ -76,3 +77,9 @@ export const reported = (entity: EntityView, reason: string): Obstacle => {
   const [cause, remedy] = REPORTED[reason as OfOwner]
   return { reason, cause, remedy: remedy(watcherOf(entity)) }
 }
+
+export const guardDown = (rule: Guard): Obstacle => ({
+  reason: 'guard_down',
+  cause: `its guard ${identityOf(rule)} cannot be asked`,
+  remedy: `No call passes without it. \`rollcall info ${titleOfScope(rule.guard)}\` shows its state, its tools and its rules.`,
+})

@@ -5,6 +5,7 @@ import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/proto
 import { adminRuleRoutes } from './api/admin-rules.ts'
 import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
+import { canRoute } from './api/can.ts'
 import { clientDocumentRoute, connectionRoutes } from './api/connections.ts'
 import { logRoutes } from './api/log.ts'
 import { ownerRoutes } from './api/owners.ts'
@@ -43,17 +44,19 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const at = reserved?.at
   const address = at && addressOf(host, at)
   const access = new ReadAccess(host.registry.cluster)
-  const relay = new Relay({ ...host, address, mayRead: (principal) => access.admits(principal) })
   forgetNamesWhenClosed(host)
   const gaps = await Gaps.open(host)
   const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
+  const recorder = new CallRecorder(host, log)
+  const relay = new Relay({ ...host, address, recorder, mayRead: (principal) => access.admits(principal) })
   const dispatcher = new Dispatcher(host.clock, relay)
-  const calls = new Calls(host, dispatcher, new CallRecorder(host, log))
+  const calls = new Calls(host, dispatcher, recorder)
   const toolCalls = new ToolCalls(host, calls)
   const offers = new OfferedServices(host.registry)
   const callability = new Callability(host.registry, relay, offers, (service) => loginLinkOf(host, service))
   const sameAgents = new SameAgents(offers, host.verifier)
   const approvals = new Approvals(host.registry, offers, dispatcher)
+  const merged = new MergedLog(host, log)
   const tools: Tools = {
     standIns: () => sameAgents.standIns(),
     find: (query, viewer) => findTools(callability, query, viewer, host.ports.encoder),
@@ -71,12 +74,13 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       callRoute(tools),
       ...ownerRoutes(dispatcher, redirectUriOf(host)),
       ...adminRuleRoutes,
-      ...ruleRoutes(approvals),
+      ...ruleRoutes(approvals, merged),
+      canRoute(callability),
       ...approvalRoutes(approvals),
       ...connectionRoutes(new Connections(host, dispatcher, offers)),
       clientDocumentRoute(redirectUriOf(host)),
       standInRoute(sameAgents),
-      ...logRoutes(new MergedLog(host, log), offers),
+      ...logRoutes(merged, offers),
       ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
     ],
     ports: {

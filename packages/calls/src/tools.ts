@@ -15,6 +15,7 @@ import type {
   WrittenObject,
 } from '@rollcall/protocol'
 import type { OnFrame } from './sending/frames.ts'
+import type { GuardVerdict } from './sending/guards.ts'
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
@@ -116,6 +117,9 @@ export interface ToolResult extends ResultFacts {
 export interface McpCall extends Caller, Pick<CallEnvelope, 'verb' | 'headers' | 'message'> {
   readonly session: ClientSession | Omit<WindowSession, 'definition'>
   readonly onFrame: OnFrame
+  /** Present if this is the question of the node to a guard: the subject of the caller whom it is about. */
+  readonly asksFor?: string
+  readonly onGuarded?: (verdict: GuardVerdict) => void
   /** Gets the instance that has answered the request, or may have run it. */
   readonly onServed?: (entity: EntityView) => void
 }

@@ -158,3 +158,19 @@ export const contradictingHeader = (
   if (named !== undefined && named !== method) return 'Mcp-Method'
   return method === 'tools/call' && tool !== undefined && decodedHeader(tool) !== params.name ? 'Mcp-Name' : undefined
 }
+
+const NAME_OR_BRACE = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
+
+/** Takes valid JSON. Returns a name that one of its objects has twice, as a lenient parser compares names. */
+export const repeatedNameIn = (text: string): string | undefined => {
+  const open: Set<string>[] = []
+  for (const [token, literal, colon] of text.matchAll(NAME_OR_BRACE)) {
+    if (token === '{') open.push(new Set())
+    else if (token === '}') open.pop()
+    if (literal === undefined || colon === undefined) continue
+    const name: string = JSON.parse(literal)
+    const names = open.at(-1)
+    if (names?.size === names?.add(looseName(name)).size) return name
+  }
+  return undefined
+}

@@ -1,4 +1,5 @@
 /** `POST /v1/calls`: calls a tool. */
+
 import { PassThrough } from 'node:stream'
 import { AnyObject } from '@rollcall/answers'
 import { bodyText, type Field, field, inBody, invalidField, jsonAnswer, withWarnings } from '@rollcall/http'
@@ -17,7 +18,7 @@ import {
 import { Type } from '@sinclair/typebox'
 import { joined, resultPieces } from '../result-bytes.ts'
 import type { ToolResult, Tools } from '../tools.ts'
-import { TOOL_ID } from './tools.ts'
+import { readerOf, TOOL_ID } from './tools.ts'
 
 const ARGUMENTS: Field<JsonObject> = {
   schema: Type.Optional(AnyObject),
@@ -34,6 +35,7 @@ export const callRoute = (tools: Tools): Route =>
     id: 'callTool',
     endpoint: 'POST /v1/calls',
     access: 'everyone',
+    admitsCallers: true,
     cost: 'read',
     served: 'forwarded',
     needsReady: true,
@@ -72,7 +74,8 @@ export const callRoute = (tools: Tools): Route =>
         }),
       },
     },
-    handler: async ({ context: { clock, log }, request, reply, body: { stream, id, arguments: value } }) => {
+    handler: async ({ context, request, reply, body: { stream, id, arguments: value } }) => {
+      const { clock, log } = context
       const leaving = new AbortController()
       reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
       const text = asOneLine(textAt(bodyText(request), 'arguments') ?? 'null').replace(/^null$/, '{}')
@@ -80,7 +83,7 @@ export const callRoute = (tools: Tools): Route =>
         id,
         arguments: { text, value },
         caller: request.principal,
-        sees: 'all' as const,
+        sees: readerOf({ context, request }).sees,
         address: request.callerAddress,
         requestId: request.id,
         signal: leaving.signal,

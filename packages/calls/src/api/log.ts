@@ -17,6 +17,7 @@ import { type Call, type Route, route } from '@rollcall/module'
 import { LIMITS, ok, type Result } from '@rollcall/protocol'
 import { AGE_MS_MAX, type Filter, PAGE_MAX, titleIn } from '../log/line.ts'
 import { FIRST_CURSOR, type Merged, type MergedLines, type MergedLog, parseCursor } from '../log/merge.ts'
+import { guardJson } from '../log/recorder.ts'
 import { instancesJson, uncalledJson } from '../log/usage.ts'
 import type { OfferedServices } from '../offered-services.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
@@ -147,6 +148,7 @@ const callJson = (registry: Registry, line: MergedLines['lines'][number]): Logge
     outcome,
     ...(line.refusal && { refusal: line.refusal }),
     ...(line.instance && { instance: line.instance }),
+    ...(line.guard && { guard: guardJson(line.guard) }),
     ...(line.requestId && { request_id: line.requestId }),
     ...(durationMs !== undefined && { duration_ms: durationMs }),
     ...(traceparent !== undefined && { traceparent }),

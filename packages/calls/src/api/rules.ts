@@ -1,4 +1,5 @@
 /** `/v1/rules`: who may call what. */
+import type { Policy } from '@rollcall/access'
 import {
   type Asked,
   addsRule,
@@ -25,6 +26,7 @@ import {
   ServiceRulesSchema,
 } from '@rollcall/answers'
 import type { Deed, Registry } from '@rollcall/core'
+import { allows, type Principal } from '@rollcall/core'
 import { type Field, field, inBody, inQuery, invalidField, isoTime, mapResult, warn } from '@rollcall/http'
 import { changeRules, type Route, route } from '@rollcall/module'
 import {
@@ -43,6 +45,8 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Approvals } from '../approval/approvals.ts'
+import { lostCallers } from '../log/lost-callers.ts'
+import type { MergedLog } from '../log/merge.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 
 export const READS_RULES = { access: 'everyone', cost: 'read', served: 'forwarded', needsReady: true } as const
@@ -67,7 +71,7 @@ export const texts = (max: number, description: string, charsMax = 200): Field<r
       : invalidField(name, `a list of at most ${max} short texts`),
 })
 
-export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
+export const ruleRoutes = (approvals: Approvals, log: MergedLog): readonly Route[] => [
   route({
     ...READS_RULES,
     id: 'listRules',
@@ -118,6 +122,7 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
       const asked = { ...call.body, target: target.value }
       const { principal } = call.request
       let missed: readonly string[] = []
+      const before = policyOf(registry, asked.target)
       const outcome = await changeRules(call, () =>
         mapResult(draftsFor(registry, principal, asked), (drafts) => {
           missed = namesWithoutRule(registry, principal, asked)
@@ -126,7 +131,13 @@ export const ruleRoutes = (approvals: Approvals): readonly Route[] => [
         }),
       )
       if (!outcome.ok) return outcome
-      warn(call.reply, [...warningsOn(registry, asked), ...lockedOut(registry, asked)])
+      const isFirstAllow = asked.action === 'allow' && before.allows === undefined
+      warn(call.reply, [
+        ...warningsOn(registry, asked),
+        ...lockedOut(registry, asked),
+        ...alsoOfTeam(before, principal, asked),
+        ...(isFirstAllow ? await lostCallers(call.context, log, asked.target) : []),
+      ])
       return ok({
         ...outcome.value,
         ...rulesJson(registry, approvals, target.value, asked.action !== 'allow'),
@@ -162,24 +173,34 @@ const lockedOut = (registry: Registry, { action, target }: Asked): readonly stri
     ? []
     : [`no rule allows ${target.team} itself, so its members cannot call ${titleOfScope(target)}`]
 
+/** An enable takes back the disables of both an admin and the team. */
+const alsoOfTeam = ({ disables }: Policy, caller: Principal, { action, target }: Asked): readonly string[] => {
+  const ofTeam = disables.find(
+    (rule) => !rule.isOfAdmin && rule.service === target.service && rule.tools === target.tools,
+  )
+  if (action !== 'enable' || ofTeam === undefined || !allows(caller, 'admin')) return []
+  const reason = ofTeam.reason && ` (${revealed(ofTeam.reason)})`
+  return [`its team had disabled ${titleOfTools(target, target.tools)}${reason}, and that rule has ended too`]
+}
+
 const rulesJson = (
   registry: Registry,
   approvals: Approvals,
   scope: RuleScope & Partial<Target>,
   isDisable = true,
 ): ServiceRulesJson => {
-  const { disables, allows, watchers, guards } = policyOf(registry, scope)
+  const { disables, allows: allowed, watchers, guards } = policyOf(registry, scope)
   const found = scope.found ?? serviceIn(registry, scope)
   const unmatched = whyUnmatched(registry, { tools: ALL_TOOLS, ...scope, found }, isDisable)
   const marked = (rule: InForce<Listed | Disable | Guard>): RuleJson => {
     const target = { team: rule.team, service: rule.service, found, tools: toolsOfRule(rule) }
     return { ...ruleJson(rule), ...(whyUnmatched(registry, target, rule.kind === 'disable') && { unmatched: true }) }
   }
-  const rules = [disables, allows?.listed ?? [], watchers?.listed ?? [], guards]
+  const rules = [disables, allowed?.listed ?? [], watchers?.listed ?? [], guards]
   return {
     service: titleOfScope(scope),
     rules: rules.flatMap((ofOneKind) => inOrder<InForce<Listed | Disable | Guard>>(ofOneKind)).map(marked),
-    only_allowed: allows !== undefined,
+    only_allowed: allowed !== undefined,
     only_watchers: watchers !== undefined,
     waiting: found !== undefined && needsApproval(registry) ? approvals.waitingIn(found).length : 0,
     ...(unmatched && { unmatched }),

@@ -1,7 +1,9 @@
 /** The routes that find and describe single tools. */
 
+import type { Viewer } from '@rollcall/access'
 import { AnyObject, FoundToolsSchema, IsCallable } from '@rollcall/answers'
-import { type Field, field, inQuery } from '@rollcall/http'
+import { type Field, field, inQuery, readDenial } from '@rollcall/http'
+import type { Call } from '@rollcall/module'
 import { type Route, route } from '@rollcall/module'
 import { LIMITS } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
@@ -26,7 +28,13 @@ const DescriptionSchema = Type.Object({
   transport: Type.Optional(Type.String()),
 })
 
-const RULES = { access: 'everyone', cost: 'read', served: 'forwarded', needsReady: true } as const
+/** A token that may not read finds only the tools that it can call. */
+export const readerOf = ({ context, request }: Pick<Call, 'context' | 'request'>): Viewer => ({
+  caller: request.principal,
+  sees: readDenial(context, request) === undefined ? 'all' : 'usable',
+})
+
+const RULES = { access: 'everyone', admitsCallers: true, cost: 'read', served: 'forwarded', needsReady: true } as const
 
 export const toolRoutes = (tools: Tools): readonly Route[] => [
   route({
@@ -45,11 +53,10 @@ export const toolRoutes = (tools: Tools): readonly Route[] => [
       tag: 'search',
       responses: { 200: FoundToolsSchema },
     },
-    handler: ({ request, query: { q, limit, offset, callable, service } }) =>
-      tools.find(
-        { query: q, limit, offset, onlyCallable: callable, service },
-        { caller: request.principal, sees: 'all' },
-      ),
+    handler: (call) => {
+      const { q, limit, offset, callable, service } = call.query
+      return tools.find({ query: q, limit, offset, onlyCallable: callable, service }, readerOf(call))
+    },
   }),
   route({
     ...RULES,
@@ -57,6 +64,6 @@ export const toolRoutes = (tools: Tools): readonly Route[] => [
     endpoint: 'GET /v1/tools/definition',
     query: inQuery({ id: TOOL_ID }),
     docs: { summary: 'Get the whole definition of a tool', tag: 'search', responses: { 200: DescriptionSchema } },
-    handler: ({ request, query }) => tools.describe(query.id, { caller: request.principal, sees: 'all' }),
+    handler: (call) => tools.describe(call.query.id, readerOf(call)),
   }),
 ]

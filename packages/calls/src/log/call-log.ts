@@ -66,7 +66,7 @@ export class CallLog {
   /** Logs a call at its start, so that a crash leaves a trace of it. Returns the function that adds its end. */
   begin(
     call: Omit<Line, 'number' | 'atMs'>,
-  ): (end: Pick<Line, 'outcome' | 'durationMs' | 'refusal' | 'instance'>) => void {
+  ): (end: Pick<Line, 'outcome' | 'durationMs' | 'refusal' | 'instance' | 'guard'>) => void {
     const { clock, metrics } = this.#host
     if (this.#writer.waiting.size >= WAITING_MAX)
       return () => metrics.count('dropped_total', { queue: 'call_log', reason: 'full' })

@@ -33,6 +33,9 @@ export const Line = Type.Object({
   refusal: Type.Optional(Type.String()),
   /** Has a name, because the line outlasts the record of the instance. */
   instance: Type.Optional(Type.Object({ id: Type.String(), name: Type.String() })),
+  /** Developer ids of the caller's teams. This member and the next are absent in the lines of release 0.5.0. */
+  teams: Type.Optional(Type.Array(Type.String())),
+  guard: Type.Optional(Type.Object({ verdict: Type.String(), durationMs: Type.Integer() })),
 })
 export type Line = Static<typeof Line>
 

@@ -1,23 +1,38 @@
 /** Writes each call into the log on the disk, into the metrics, and if the operator wants that to the output of the node. */
 
 import { randomUUID } from 'node:crypto'
-import type { NamedTool } from '@rollcall/access'
+import type { LoggedCallJson } from '@rollcall/answers'
+import type { CatalogService } from '@rollcall/core'
 import { ANONYMOUS, addressOf, type EntityView, isPrivate } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import { cutText, type Failure, MAY_WRITE } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { watcherNameOf } from '../logins/links.ts'
+import type { GuardVerdict } from '../sending/guards.ts'
 import type { Caller } from '../tools.ts'
 import type { CallLog } from './call-log.ts'
+import type { Line } from './line.ts'
 import { NAME_CHARS_MAX, titleIn } from './line.ts'
 
 const SERVICES_MAX = 1_000
+/** Of one caller. A login can have many, and each line would repeat them. */
+const TEAMS_MAX = 8
+
+/** What a call has met on its way. */
+export interface Met {
+  /** The instance that took the call. */
+  readonly served?: EntityView | undefined
+  readonly guard?: GuardVerdict
+}
 
 export interface Recording {
   readonly id: string
-  /** @param served the instance that took the call. */
-  end(outcome: string, failure?: Failure, served?: EntityView): void
+  end(outcome: string, failure?: Failure, met?: Met): void
 }
+
+type Asker = Pick<Caller, 'caller' | 'address' | 'trace' | 'requestId'>
+/** The name of a relayed request is `relay/` and its HTTP method. */
+type Called = { readonly service: Pick<CatalogService, 'name' | 'developerId'>; readonly name: string }
 
 export class CallRecorder {
   readonly #host: CallsHost
@@ -29,56 +44,67 @@ export class CallRecorder {
     this.#log = log
   }
 
-  /** @param named undefined if the caller has named no service. */
-  begin({ caller, address, trace, requestId }: Caller, named: NamedTool | undefined): Recording {
-    const { clock, metrics, registry, record } = this.#host
-    const [id, startedMs] = [randomUUID(), clock.monotonicMs()]
-    // Strangers could otherwise push all other lines out of the log.
-    const line =
-      named === undefined || caller.id === ANONYMOUS.id
-        ? undefined
-        : {
-            id,
-            requestId,
-            subject: caller.subject,
-            note: cutText(caller.note ?? '', NAME_CHARS_MAX),
-            address,
-            team: named.service.developerId ?? '',
-            service: named.service.name,
-            tool: cutText(named.name, NAME_CHARS_MAX),
-            ...(trace?.traceparent !== undefined && { traceparent: trace.traceparent }),
-          }
-    const complete = line && this.#log.begin(line)
-    const end: Recording['end'] = (outcome, failure, served) => {
-      const ms = clock.monotonicMs() - startedMs
+  /** Logs and counts the call of a tool. @param called undefined if the caller has named no service. */
+  begin(asker: Asker, called: Called | undefined): Recording {
+    const { clock, metrics, registry } = this.#host
+    const startedMs = clock.monotonicMs()
+    const logged = called && asker.caller.id !== ANONYMOUS.id ? this.log(asker, called) : undefined
+    const end: Recording['end'] = (outcome, failure, met) => {
+      logged?.end(outcome, failure, met)
+      metrics.count('tool_calls_total', { outcome })
+      metrics.count('tool_call_seconds_total', { outcome }, (clock.monotonicMs() - startedMs) / 1_000)
+      if (logged === undefined || called === undefined) return
+      const service = titleIn(registry, { team: called.service.developerId ?? '', service: called.service.name })
+      const kind = outcome === 'forbidden' ? 'refused' : outcome === 'ok' || outcome === 'resumable' ? 'ok' : 'failed'
+      metrics.count('service_calls_total', { service: this.#labelOf(service), outcome: kind })
+    }
+    return { id: logged?.id ?? randomUUID(), end }
+  }
+
+  /** Strangers could push all other lines off the disk, so theirs go only to the output of the node. */
+  log({ caller, address, trace, requestId }: Asker, called: Called): Recording {
+    const { clock, registry, record, log } = this.#host
+    const id = randomUUID()
+    const startedMs = clock.monotonicMs()
+    const line = {
+      id,
+      requestId,
+      subject: caller.subject,
+      note: cutText(caller.note ?? '', NAME_CHARS_MAX),
+      address,
+      teams: caller.teams.slice(0, TEAMS_MAX),
+      team: called.service.developerId ?? '',
+      service: called.service.name,
+      tool: cutText(called.name, NAME_CHARS_MAX),
+      ...(trace?.traceparent !== undefined && { traceparent: trace.traceparent }),
+    }
+    const isStranger = caller.id === ANONYMOUS.id
+    const complete = isStranger ? undefined : this.#log.begin(line)
+    const end: Recording['end'] = (outcome, failure, { served, guard } = {}) => {
+      const durationMs = Math.round(clock.monotonicMs() - startedMs)
       const ending = {
         outcome,
         ...(outcome === 'forbidden' && { refusal: served ? 'by_instance' : refusalIn(failure) }),
         ...(served && { instance: { id: served.id, name: instanceNameOf(served) } }),
       }
-      complete?.({ ...ending, durationMs: Math.round(ms) })
-      metrics.count('tool_calls_total', { outcome })
-      metrics.count('tool_call_seconds_total', { outcome }, ms / 1_000)
-      if (line === undefined) return
+      complete?.({ ...ending, ...(guard && { guard }), durationMs })
+      if (!isStranger && !registry.cluster.policy.current.log.calls) return
       const { subject, note, tool, traceparent } = line
-      const service = titleIn(registry, line)
-      const kind = outcome === 'forbidden' ? 'refused' : outcome === 'ok' || outcome === 'resumable' ? 'ok' : 'failed'
-      metrics.count('service_calls_total', { service: this.#labelOf(service), outcome: kind })
-      if (!registry.cluster.policy.current.log.calls) return
-      const [at, actor] = [isoTime(Math.floor(clock.wallMs() - ms)), { subject, note, address }]
-      record('call', {
-        call: {
-          id,
-          at,
-          actor,
-          service,
-          tool,
-          ...ending,
-          duration_ms: Math.round(ms),
-          request_id: requestId,
-          traceparent,
-        },
-      })
+      const call = {
+        id,
+        at: isoTime(Math.floor(clock.wallMs() - durationMs)),
+        actor: { subject, note, address },
+        service: titleIn(registry, line),
+        tool,
+        ...ending,
+        ...(guard && { guard: guardJson(guard) }),
+        duration_ms: durationMs,
+        request_id: requestId,
+        traceparent,
+      }
+      // Strangers can cause refusals at will, so the output may omit some.
+      if (isStranger && failure !== undefined) log.info('call', { call })
+      else record('call', { call })
     }
     return { id, end }
   }
@@ -107,3 +133,11 @@ const instanceNameOf = (entity: EntityView): string => {
   addresses.set(entity.record, address)
   return `${address || 'a process'} at ${watcherNameOf(entity)}`
 }
+
+export const guardJson = ({
+  verdict,
+  durationMs,
+}: NonNullable<Line['guard']>): NonNullable<LoggedCallJson['guard']> => ({
+  verdict,
+  duration_ms: durationMs,
+})

@@ -22,6 +22,7 @@ import { Entry } from './callers/entry.ts'
 import { createListener } from './callers/listener.ts'
 import { NOT_CONNECTED } from './calls/call.ts'
 import { Calls } from './calls/calls.ts'
+import { forEdgeNodes } from './calls/logged.ts'
 import { sendOwn } from './calls/own-request.ts'
 import { requestCard } from './card-request.ts'
 import { PeerLinks } from './peers/peer-links.ts'
@@ -85,7 +86,12 @@ export class Relay {
     this.#tunnels = tunnels
     this.#links = links
     this.#calls = calls
-    this.#peerServer = new PeerServer({ self, calls, tunnels: tunnels.times, locate })
+    this.#peerServer = new PeerServer({
+      self,
+      calls,
+      tunnels: tunnels.times,
+      locate: locate && forEdgeNodes(init, locate),
+    })
   }
 
   /** Rejects if the address is unavailable. */

@@ -16,8 +16,12 @@ export interface Choice {
 type Choices = Result<readonly Choice[]>
 
 /** A client expects "method not found" for what a service lacks, so at the own address the watcher asks about methods. */
-const requestOf = ({ session, message }: McpCall, tool: string | undefined): Request =>
-  session.kind === 'window' && tool === undefined ? { kind: 'method', name: message?.method ?? '' } : toolOrUse(tool)
+const requestOf = ({ session, message, asksFor }: McpCall, tool: string | undefined): Request => {
+  if (asksFor !== undefined) return { kind: 'guard', name: tool ?? '' }
+  return session.kind === 'window' && tool === undefined
+    ? { kind: 'method', name: message?.method ?? '' }
+    : toolOrUse(tool)
+}
 
 /** @param holder the instance that has the session or the task, if the request names one. */
 export const choicesFor = (

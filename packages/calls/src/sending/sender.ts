@@ -1,6 +1,8 @@
 /** Puts one MCP message into an envelope, sends that to an instance, and passes the frames of the answer on (R9). */
+
 import { decideByRules, NOT_APPROVED, UNLIMITED } from '@rollcall/access'
 import type { CatalogService, EntityView } from '@rollcall/core'
+import type { Result } from '@rollcall/protocol'
 import {
   type Attempt,
   beforeSending,
@@ -27,6 +29,7 @@ import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
 import type { Dispatcher } from './dispatch.ts'
 import { FrameReader } from './frames.ts'
+import { Guards, guardsOf } from './guards.ts'
 import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
 
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
@@ -37,11 +40,13 @@ const OTHER_ACCOUNT = 'you have replaced or ended the login with which this bega
 export class CallSender {
   readonly #host: CallsHost
   readonly #dispatcher: Dispatcher
+  readonly #guards: Guards
   readonly #frames = new FrameReader()
 
   constructor(host: CallsHost, dispatcher: Dispatcher) {
     this.#host = host
     this.#dispatcher = dispatcher
+    this.#guards = new Guards(host, (question, service) => this.send(question, service))
   }
 
   /** The reason of `call.signal` must be a `CallFailure`. */
@@ -52,14 +57,22 @@ export class CallSender {
     const digits = id && SESSION.exec(id)?.[1]
     if (id !== undefined && !digits) return GONE
     const pin: Pin | undefined = digits ? { digits, gone: GONE } : pinOfTask(registry, service, message)
+    const choices = (): Result<readonly Choice[]> => {
+      const holder = pin && holderOf(registry, service, pin)
+      return pin !== undefined && holder === undefined ? pin.gone : choicesFor(registry, call, service, holder)
+    }
+    const guards = guardsOf(registry, service, call)
+    if (guards.length > 0 && message !== undefined) {
+      // A guard hears only of calls that the rules allow.
+      const allowed = choices()
+      const refusal = allowed.ok ? await this.#guards.refusalOf(call, message, service, guards) : beforeSending(allowed)
+      if (refusal !== undefined) return signal.aborted ? signal.reason : refusal
+    }
     const result = await this.#dispatcher.dispatch({
       service,
       signal,
       tunnelWaitMs: pin?.tunnelWaitMs,
-      choices: () => {
-        const holder = pin && holderOf(registry, service, pin)
-        return pin !== undefined && holder === undefined ? pin.gone : choicesFor(registry, call, service, holder)
-      },
+      choices,
       send: (choice, hasOthers) =>
         isReplacedAt(registry, { caller, service }, choice.entity)
           ? Promise.resolve(pin ? notRun(pin.gone.code, OTHER_ACCOUNT) : REPLACED)
@@ -89,7 +102,8 @@ export class CallSender {
     const text = formatEnvelope(envelope)
     const request = {
       path: ENVELOPE_PATH,
-      caller: envelope.caller,
+      // One caller's flood of questions must not use up the quota for the questions about all others.
+      caller: call.asksFor === undefined ? envelope.caller : `guard ${call.asksFor}`,
       text,
       signal: call.signal,
       isEndless: isListening(call),
@@ -108,8 +122,11 @@ export class CallSender {
   }
 
   /** Returns what the caller may use at this instance, and in which session. */
-  #termsAt({ entity, tool }: Choice, { caller, session }: McpCall): Pick<CallEnvelope, 'permit' | 'session'> | Failure {
-    const permit = decideByRules(this.#host.registry, caller, entity, undefined)
+  #termsAt(
+    { entity, tool }: Choice,
+    { caller, session, asksFor }: McpCall,
+  ): Pick<CallEnvelope, 'permit' | 'session'> | Failure {
+    const permit = asksFor === undefined ? decideByRules(this.#host.registry, caller, entity, undefined) : UNLIMITED
     if (!permit.ok) return permit
     if (session.kind === 'client')
       return {

@@ -98,15 +98,16 @@ const atRefused = (method) => (url, token) =>
     }),
   )
 
-/** `reads` needs the scope `search`, and shows the whole registry (decision 020). `none` shows no definition, and calls no tool. */
+/** `reads` needs the scope `search`, and shows the whole registry (decision 020). `none` shows no definition, and calls no tool. table.test.ts has the rest. */
 const ROUTES = {
   answerMcp: atMcp,
   sendToService: atOwnAddress,
   listenToService: atRefused('GET'),
   endServiceSession: atRefused('DELETE'),
   callTool: atCalls,
-  findTools: 'reads',
-  describeTool: 'reads',
+  findTools: 'in the table',
+  describeTool: 'in the table',
+  explainAccess: 'in the table',
   listRules: 'reads',
   listApprovals: 'reads',
   listCalls: 'reads',

@@ -89,8 +89,9 @@ const where = ({ actor, node, copy }: LoggedChange | LoggedCall): string =>
   `${actor?.address ? `from ${actor.address} ` : ''}${copy ? 'as recorded by' : 'at'} ${node.name}`
 
 export const sentenceOfCall = (call: LoggedCall): string => {
-  const { service, tool, outcome, duration_ms: ms } = call
-  return `${who(call)} called ${service}:${tool}, ${where(call)}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}`
+  const { service, tool, outcome, guard, duration_ms: ms } = call
+  const verdict = guard ? `; guard: ${guard.verdict} after ${guard.duration_ms} ms` : ''
+  return `${who(call)} called ${service}:${tool}, ${where(call)}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}${verdict}`
 }
 
 export const callInDetail = (call: LoggedCall): string => {

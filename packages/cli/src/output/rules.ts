@@ -8,8 +8,10 @@ import { counted } from './counted.ts'
 const remarks = ({ by, unmatched }: RuleJson): string =>
   `${by === 'admin' ? ' (set by an admin)' : ''}${unmatched ? ' [matches nothing]' : ''}`
 
+const isOfTeam = ({ service }: RuleJson): boolean => /^[^/]+\/\*$/.test(service)
+
 const disabledText = (rule: RuleJson): string => {
-  const what = rule.tools ?? (/^[^/]+\/\*$/.test(rule.service) ? 'all services of the team' : 'the whole service')
+  const what = rule.tools ?? (isOfTeam(rule) ? 'all services of the team' : 'the whole service')
   return `${what}${rule.reason ? `: ${rule.reason}` : ''}${remarks(rule)}`
 }
 
@@ -17,6 +19,20 @@ const allowedText = (rule: RuleJson): string =>
   `${rule.team === 'callers' ? 'every caller' : rule.team} may use ${rule.tools ?? 'the whole service'}${remarks(rule)}`
 
 const watcherText = (rule: RuleJson): string => `${rule.watcher?.name} ${rule.watcher?.id}${remarks(rule)}`.trim()
+
+const guardText = (rule: RuleJson): string => `${rule.guard}${isOfTeam(rule) ? ', for all services of the team' : ''}`
+
+const TEXTS: Readonly<Record<string, (rule: RuleJson) => string>> = {
+  allow: allowedText,
+  disable: disabledText,
+  watcher: watcherText,
+  guard: guardText,
+}
+
+export const ruleInWords = (rule: RuleJson): string =>
+  revealed(
+    `${rule.service}: ${rule.kind === 'allow' ? '' : `${rule.kind} `}${TEXTS[rule.kind]?.(rule)}, since ${rule.at}`,
+  )
 
 const waitingText = ({ waiting, service }: ServiceRulesJson): string =>
   `${counted(waiting, 'definition')} must be approved: rollcall service approve ${service}`
@@ -28,6 +44,7 @@ export const ruleCaveats = (json: ServiceRulesJson | undefined): readonly string
   return [
     json.only_allowed && 'only for the teams that a rule allows',
     disabled.length > 0 && revealed(`a rule disables ${disabled.join(', ')}`),
+    json.rules.some(({ kind }) => kind === 'guard') && 'a guard decides each call',
     json.waiting > 0 && waitingText(json),
   ].filter((text) => text !== false)
 }
@@ -74,6 +91,7 @@ export const ruleFacts = (json: ServiceRulesJson | undefined): readonly (readonl
         'no watcher, until a rule names one or `service watchers --open`',
       ),
     ),
+    ...listed('guard', of('guard').map(guardText)),
     ...listed('waiting', json.waiting === 0 ? [] : [waitingText(json)]),
   ]
 }

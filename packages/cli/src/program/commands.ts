@@ -10,6 +10,7 @@ import { backup } from '../commands/backup.ts'
 import { ban } from '../commands/ban.ts'
 import { bans } from '../commands/bans.ts'
 import { call } from '../commands/call.ts'
+import { can } from '../commands/can.ts'
 import { clusterApply } from '../commands/cluster-apply.ts'
 import { clusterExport } from '../commands/cluster-export.ts'
 import { clusterInit } from '../commands/cluster-init.ts'
@@ -157,6 +158,7 @@ export const COMMANDS: Commands = {
         remove: serviceRemove,
       },
     },
+    can,
     audit: {
       about: 'show who changed and called what, and verify the logs of nodes',
       verbs: { log: auditLog, verify: auditVerify },

@@ -81,6 +81,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   history: ['rollcall history shop/checkout --since 30d', 'rollcall history weather --json'],
   watch: ['rollcall watch', 'rollcall watch --entity weather'],
+  can: ['rollcall can support payments/ledger:refund', 'rollcall can payments/ledger'],
   resolve: ['rollcall resolve shop/checkout'],
   doctor: ['rollcall doctor shop/checkout'],
   remove: ['rollcall remove weather --data ./data', 'rollcall remove --unused --older-than 2h --data ./data'],

@@ -113,6 +113,7 @@ export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
             <td class="worst">
               <b class="state">{outcome.replaceAll('_', ' ')}</b>
               <Detail label="Refusal" text={more.refusal?.replaceAll('_', ' ')} />
+              <Detail label="Guard" text={more.guard && `${more.guard.verdict} after ${more.guard.duration_ms} ms`} />
             </td>
             <td title={`${actor.subject} from ${actor.address}`}>
               <Revealed text={callerText(actor)} />

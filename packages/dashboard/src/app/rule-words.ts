@@ -12,11 +12,12 @@ export const coverOf = (rule: Rule): string =>
 
 export const ruleText = (rule: Rule): string => {
   if (rule.kind === 'watcher') return `${rule.watcher?.name} ${rule.watcher?.id}`.trim()
+  if (rule.kind === 'guard') return `${rule.guard} decides each call of ${coverOf(rule)}`
   if (rule.kind === 'disable') return coverOf(rule) + (rule.reason ? `: ${rule.reason}` : '')
   return `${rule.team === 'callers' ? 'every caller' : rule.team} may use ${coverOf(rule)}`
 }
 
-/** Compares as `Permit` of the protocol does, which a browser does not load. It decides only a mark, never a call. */
+/** Compares as `Permit` of the package access does, which a browser does not load. It decides only a mark, never a call. */
 export const isDisabled = (rules: readonly Rule[], tool: string): boolean =>
   rules.some(({ kind, tools = '*' }) => kind === 'disable' && matches(spelling(tools), spelling(tool)))
 

@@ -1,9 +1,11 @@
 /** The rules of a service. Its team and admins disable and enable here. */
+
 import type { Received, RuleListSchema } from '@rollcall/answers'
 import type { ComponentChildren, JSX } from 'preact'
 import { useAction } from './action.tsx'
 import { type Loaded, type ServiceDetail, type Teams, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
+import { CanForm } from './can-form.tsx'
 import { allowCommand } from './commands.ts'
 import { DisableForm, WHOLE } from './disable-form.tsx'
 import { reload } from './live.ts'
@@ -92,7 +94,9 @@ export const Rules = ({ service, loaded: { value, error }, tools, nowMs }: Props
         <Kind name="Disabled" lines={ofKind('disable').map(line)}>
           Nothing.
         </Kind>
+        {ofKind('guard').length > 0 ? <Kind name="Guard" lines={ofKind('guard').map(line)} /> : null}
       </dl>
+      <CanForm serviceId={service.service_id} tools={tools.map(({ name }) => name)} version={value} />
       {mayChange ? <DisableForm tools={names} isRunning={isRunning} onDisable={disable} /> : null}
       {result}
       <Snippets snippets={[allowCommand(value.service, service.service_id, NODE_URL)]} />
@@ -101,7 +105,7 @@ export const Rules = ({ service, loaded: { value, error }, tools, nowMs }: Props
 }
 
 /** `children` stand in for missing lines. */
-const Kind = ({ name, lines, children }: { name: string; lines: JSX.Element[]; children: string }): JSX.Element => (
+const Kind = ({ name, lines, children }: { name: string; lines: JSX.Element[]; children?: string }): JSX.Element => (
   <div>
     <dt>{name}</dt>
     {lines.length > 0 ? lines : <dd class="quiet">{children}</dd>}

@@ -1,6 +1,9 @@
 /** Takes the request of a caller: who calls, whom, whether that is allowed, and where the agent is connected. */
+
+import type { Principal } from '@rollcall/core'
 import { ANONYMOUS } from '@rollcall/core'
 import { addressOf, limitKeyOf } from '@rollcall/http'
+import type { CallFailure } from '@rollcall/protocol'
 import {
   beforeSending,
   type Failure,
@@ -14,9 +17,13 @@ import {
 import { HEADER } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
 import type { Quota } from '../../quota.ts'
+import { onRulesOf } from '../../rule-changes.ts'
+import type { CallResult } from '../calls/call.ts'
 import { type Call, type Downstream, NOT_CONNECTED } from '../calls/call.ts'
-import { type CallFacts, CallLog } from '../calls/call-log.ts'
+import { CallCounts } from '../calls/call-counts.ts'
 import type { Calls } from '../calls/calls.ts'
+import { logRelayed } from '../calls/logged.ts'
+import type { Destination } from '../routing/locator.ts'
 import { type Locate, type Question, withLastHeartbeat } from '../routing/locator.ts'
 import { credentialsOf } from './credentials.ts'
 import type { Exchange } from './exchange.ts'
@@ -27,6 +34,14 @@ import { addressedBy, requestedBy } from './target.ts'
 const HIDDEN = mayHaveRun('unauthenticated', 'the registry has become private; the request may have run')
 const TOKEN_ENDED = mayHaveRun('unauthenticated', 'the token was revoked or has expired; the request may have run')
 
+/** What is known of a request so far. */
+interface Facts {
+  principal: Principal
+  /** Of the agent; empty until one is found. */
+  name: string
+  endLine: ((outcome: string) => void) | undefined
+}
+
 type EntryInit = RelayInit & { readonly address: RelayAddress }
 
 export class Entry {
@@ -34,43 +49,44 @@ export class Entry {
   readonly #calls: Calls
   readonly #locate: Locate
   readonly #callers: Quota
-  readonly #log: CallLog
+  readonly #counts: CallCounts
 
   constructor(init: EntryInit, parts: { readonly calls: Calls; readonly locate: Locate; readonly callers: Quota }) {
     this.#init = init
     this.#calls = parts.calls
     this.#locate = parts.locate
     this.#callers = parts.callers
-    this.#log = new CallLog(init)
+    this.#counts = new CallCounts(init)
   }
 
   /** Never rejects. */
   async serve(exchange: Exchange): Promise<void> {
-    const { config, clock, log } = this.#init
-    const { request, requestId } = exchange
-    const address = addressOf(request, config.http.trustProxy)
-    const facts = {
-      principal: ANONYMOUS,
-      address,
-      requestId,
-      method: request.method ?? '',
-      startedMs: clock.monotonicMs(),
-    }
+    const { log } = this.#init
+    const { requestId } = exchange
+    const facts: Facts = { principal: ANONYMOUS, name: '', endLine: undefined }
     try {
       const started = await this.#start(exchange, facts)
       if (started.ok || serveMetadata(this.#init, exchange, started)) return
       refuseCaller(this.#init, exchange, beforeSending(started), facts.principal)
-      this.#log.record(facts, { outcome: started.code, sentBytes: 0, receivedBytes: 0 }, false)
+      this.#end(facts, { outcome: started.code, sentBytes: 0, receivedBytes: 0 })
     } catch (error) {
       log.error('relayed call failed', { requestId, error })
+      facts.endLine?.('internal_error')
       exchange.fail(mayHaveRun('internal_error', 'internal error; see the node log for this request id'))
     }
   }
 
+  #end({ principal, name, endLine }: Facts, answer: CallResult): void {
+    const { outcome } = answer
+    this.#counts.count(principal, name, answer)
+    endLine?.(outcome !== 'answered' ? outcome : (answer.status ?? 0) < 500 ? 'ok' : 'tool_error')
+  }
+
   /** Adds to `facts` what it finds out. Resolves with no call if the caller has left. */
-  async #start(exchange: Exchange, facts: Writable<CallFacts>): Promise<Result<Call | undefined>> {
-    const { config, address: own, authenticator, mayRead } = this.#init
+  async #start(exchange: Exchange, facts: Facts): Promise<Result<Call | undefined>> {
+    const { config, address: own, authenticator, mayRead, recorder } = this.#init
     const { request, requestId, isUpgrade } = exchange
+    const address = addressOf(request, config.http.trustProxy)
     const requested = requestedBy(request, own)
     const addressed = requested.ok ? addressedBy(requested.value, own.domain) : requested
     if (!addressed.ok) return addressed
@@ -80,22 +96,25 @@ export class Entry {
     const { principal } = credentials
     facts.principal = principal
     if (exchange.isClosed) return ok(undefined)
-    const share = this.#callers.enter(principal.id === ANONYMOUS.id ? limitKeyOf(facts.address) : principal.subject)
+    const share = this.#callers.enter(principal.id === ANONYMOUS.id ? limitKeyOf(address) : principal.subject)
     if (!share.ok) return share
     exchange.onClose(share.value.release)
     if (principal.rejection !== undefined) return principal.rejection
     const { target } = addressed.value
     const question = { target, principal, mayRead: mayRead(principal), pinned: pinnedIn(request.headers) }
-    const found = await this.#locate(question)
-    if (!found.ok) return found
+    const entered = { address, requestId, method: request.method ?? '' }
+    const isEdge = config.node.mode === 'edge'
+    const found = await this.#locate(isEdge ? { ...question, entered } : question)
     if (exchange.isClosed) return ok(undefined)
+    if (!isEdge) facts.endLine = logRelayed(recorder, principal, entered, found)
+    if (!found.ok) return found
     const destination = found.value
-    facts.destination = destination
+    facts.name = destination.name
     if (destination.node === undefined) return withLastHeartbeat(NOT_CONNECTED, destination)
     const scheme = own.url.startsWith('https:') ? 'https' : 'http'
     const passage = {
       destination,
-      address: facts.address,
+      address,
       requestId,
       scheme,
       isUpgrade,
@@ -111,13 +130,23 @@ export class Entry {
         headers: requestHeaders(request, passage),
         shares: [share.value],
       },
-      (result) => this.#log.record(facts, result, true),
+      (result) => this.#end(facts, result),
     )
     if (!call.ok) return withLastHeartbeat(call, destination)
     exchange.onClose(authenticator.watch(principal, () => call.value.fail(TOKEN_ENDED)))
     if (question.mayRead) exchange.onClose(this.#whenHidden(question, () => call.value.fail(HIDDEN)))
+    exchange.onClose(this.#whenRefused(question, destination, (refusal) => call.value.fail(refusal)))
     exchange.admit()
     return call
+  }
+
+  /** A WebSocket carries calls for as long as it is open, so a new rule ends it. Returns the function that cancels this. */
+  #whenRefused(question: Question, { id, scope }: Destination, onRefused: (refusal: CallFailure) => void): () => void {
+    if (scope === undefined) return () => undefined
+    return onRulesOf(this.#init.registry, scope, async () => {
+      const now = await this.#locate({ ...question, target: { id }, pinned: undefined })
+      if (!now.ok && now.refusal !== undefined) onRefused(mayHaveRun(now.code, now.message))
+    })
   }
 
   /** Some names are addresses only for those who may read, which a new policy can end. Returns the function that cancels this. */
@@ -128,8 +157,6 @@ export class Entry {
     })
   }
 }
-
-type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
 /** Node.js has already refused conflicting lengths. */
 const framingProblem = ({ request: { headers }, isUpgrade }: Exchange, bytesMax: number): Failure | undefined => {

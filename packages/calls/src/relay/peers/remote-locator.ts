@@ -1,8 +1,9 @@
 /** An edge node holds few entities, so a full node chooses the destination. The bytes of the call do not pass that node. */
+
 import type { Clock } from '@rollcall/core'
-import { fail, type NodeId, type Result } from '@rollcall/protocol'
+import { fail, type NodeId } from '@rollcall/protocol'
 import type { Sender } from '@rollcall/tunnel'
-import type { Destination, Locate, Question } from '../routing/locator.ts'
+import type { Locate, Located, Question } from '../routing/locator.ts'
 import { fromHeader, JSON_HEADER, LOCATE_PATH, toHeader } from './messages.ts'
 
 const ANSWER_MS = 2_000
@@ -14,7 +15,7 @@ export const remoteLocator = (senders: ReadonlyMap<NodeId, Sender>, clock: Clock
     for (const [peer, sender] of peers) {
       const answer = await ask(sender, question, clock)
       if (answer === undefined) continue
-      const found = fromHeader(answer) as Result<Destination>
+      const found = fromHeader(answer) as Located
       if (!found.ok && found.code === 'node_not_ready') continue
       preferred = peer
       return found

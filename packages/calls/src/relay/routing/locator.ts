@@ -1,14 +1,13 @@
 /** Chooses the entity that a call goes to, among those that allow the caller (R2, R7). Needs a full node. */
-import { ANONYMOUS, allows, type EntityView, isRouted, type Principal, type Registry, routable } from '@rollcall/core'
+import { decide, decisionAmong, NOT_EXPOSED, notRelayed, policyAt, RELAY } from '@rollcall/access'
+import { type EntityView, isRouted, type Principal, type Registry, routable } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
+import type { DeveloperId, RuleScope } from '@rollcall/protocol'
 import {
   type EntityId,
-  exposedPathOf,
   type Failure,
   fail,
-  mayCall,
   type NodeId,
-  ok,
   parseEntityId,
   parseServiceId,
   type Result,
@@ -23,6 +22,14 @@ export interface Question {
   readonly mayRead: boolean
   /** Digits of the instance that holds the caller's MCP session. */
   readonly pinned: string | undefined
+  /** Present if an edge node asks about a new request. It keeps no log of calls, so the full node does. */
+  readonly entered?: Entered
+}
+
+export interface Entered {
+  readonly address: string
+  readonly requestId: string
+  readonly method: string
 }
 
 export interface Destination {
@@ -34,9 +41,17 @@ export interface Destination {
   /** Node at which the tunnel ends; undefined if there is none. */
   readonly node: NodeId | undefined
   readonly lastBeatMs: number | undefined
+  /** Whose rules apply. Absent in the answer of a node of 0.5.0. */
+  readonly scope?: RuleScope | undefined
 }
 
-export type Locate = (question: Question) => Promise<Result<Destination>>
+/** `called` and `refusal` are for the log. They are absent if the address names nothing that is exposed. */
+export type Located = Result<Destination> & {
+  readonly called?: { readonly name: string; readonly developerId: DeveloperId | undefined }
+  readonly refusal?: string
+}
+
+export type Locate = (question: Question) => Promise<Located>
 
 export const withLastHeartbeat = (failure: Failure, { lastBeatMs }: Destination): Failure =>
   failure.code === 'agent_offline'
@@ -56,14 +71,21 @@ export const locator =
     const readiness = registry.cluster.readiness('reads')
     if (!readiness.ready) return fail('node_not_ready', 'the node is not ready; the request was not sent')
     const named = await namedBy(target, mayRead, registry, directory)
-    const exposed = named?.entities.filter(({ record }) => exposedPathOf(record) !== undefined) ?? []
-    const rights = { hasCallScope: allows(principal, 'call'), teams: principal.teams }
-    const allowed = exposed.filter(({ record }) => mayCall(record.profile.relayAllow ?? [], rights))
-    if (allowed.length === 0 && (!mayRead || exposed.length > 0)) return denialOf(principal)
+    const entities = named?.entities ?? []
+    const decisions = entities.map((entity) => decide(registry, principal, entity, RELAY))
+    const decision = decisionAmong(decisions.filter((one) => one !== NOT_EXPOSED))
+    if (decision === undefined && !mayRead) return asFailure(notRelayed(principal))
     if (named === undefined) return fail('entity_not_found', 'no agent or service has this address')
-    if (exposed.length === 0 && named.entities.length > 0)
+    if (decision === undefined && entities.length > 0)
       return fail('not_found', `${named.id} is not exposed; start it with rollcall run --expose PORT`)
     const { isOfService, name } = named
+    const called = { name, developerId: entities[0]?.record.developerId }
+    if (decision?.ok === false) {
+      // Who may not read learns of a service only from a rule that stops what it could otherwise use.
+      const isHidden = !mayRead && (decision.reason === 'not_allowed' || decision.reason === 'not_selected')
+      return { ...asFailure(isHidden ? notRelayed(principal) : decision), called, refusal: decision.reason }
+    }
+    const allowed = entities.filter((_, at) => decisions[at]?.ok)
     // The tunnel of an instance that was taken out of routing may still be open.
     const connected = allowed.filter(
       ({ id, inactiveReason }) => directory.nodeOf(id) !== undefined && inactiveReason !== 'revoked',
@@ -73,24 +95,23 @@ export const locator =
       chosen = allowed.find(({ id }) => id.endsWith(pinned))
       // MCP clients start a new session after a 404.
       if (chosen === undefined || (!isRouted(chosen) && !connected.includes(chosen)))
-        return fail('not_found', 'the instance that held this MCP session is gone; start a new session')
+        return { ...fail('not_found', 'the instance that held this MCP session is gone; start a new session'), called }
     } else if (isOfService) {
       const healthy = routable(connected)
       chosen = healthy[Math.floor(random.next() * healthy.length)]
     }
     const id = chosen?.id ?? named.id
     const lastBeatMs = chosen === undefined ? newestBeatOf(allowed) : chosen.lastBeatMs
-    return ok({ id, name, isOfService, node: chosen && directory.nodeOf(id), lastBeatMs })
+    const scope = chosen && policyAt(registry, chosen).scope
+    return {
+      ok: true,
+      value: { id, name, isOfService, node: chosen && directory.nodeOf(id), lastBeatMs, scope },
+      called,
+    }
   }
 
-/** The same for an agent that does not exist, so that it tells a stranger nothing. */
-const denialOf = (principal: Principal): Failure =>
-  principal.id === ANONYMOUS.id
-    ? fail('unauthenticated', 'missing token: expected Rollcall-Authorization: Bearer, with the scope call')
-    : fail(
-        'forbidden',
-        allows(principal, 'call') ? 'no agent at this address allows your teams' : 'the token lacks the scope call',
-      )
+/** Details would tell a stranger an agent that refuses it from one that does not exist. */
+const asFailure = ({ code, message }: Failure): Failure => fail(code, message)
 
 const newestBeatOf = (entities: readonly EntityView[]): number | undefined =>
   entities.reduce((newest, { lastBeatMs = 0 }) => Math.max(newest, lastBeatMs), 0) || undefined

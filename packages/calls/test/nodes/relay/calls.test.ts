@@ -162,8 +162,8 @@ test('every call is logged and counted with its caller, agent and outcome, and w
     const found = node.log.filter((line) => line.includes('"logged"'))
     return found.length === 15 && found
   })
-  const { caller, agent: called, outcome, status } = JSON.parse(lines[0] ?? '')
-  assert.deepEqual([caller, called, outcome, status], ['anonymous', agent.id, 'answered', 200])
+  const { actor, service, tool, outcome } = JSON.parse(lines[0] ?? '').call
+  assert.deepEqual([actor.subject, service, tool, outcome], ['anonymous', 'exposed-0', 'relay/POST', 'ok'])
   const metrics = await metricsText(node.url)
   assert.match(metrics, /relay_calls_total\{team="anonymous",agent="exposed-0",outcome="answered"\} \d\d/)
   assert.doesNotMatch(metrics + node.log.join(), /secret/)

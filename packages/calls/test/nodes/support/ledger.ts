@@ -19,6 +19,10 @@ export const startLedger = async () => {
       toolOf('delete_account', 'Deletes an account for good.', { annotations: { destructiveHint: true } }),
     ],
     ran: [],
+    /** Of all messages. That of a response is undefined. */
+    methods: [],
+    /** Replaces the result of each call. */
+    answer: undefined,
     sessions: new Set(),
     onStream: (response) => response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders(),
   }
@@ -30,8 +34,9 @@ export const startLedger = async () => {
       capabilities: { tools: { listChanged: true }, resources: {}, prompts: {} },
     }),
     'tools/list': () => ({ tools: state.tools }),
-    'tools/call': ({ name, _meta: meta }, headers) => {
-      state.ran.push({ name, meta, headers })
+    'tools/call': ({ name, _meta: meta }, headers, body) => {
+      state.ran.push({ name, meta, headers, body })
+      if (state.answer) return state.answer()
       return {
         content: [
           { type: 'text', text: 'done' },
@@ -48,8 +53,9 @@ export const startLedger = async () => {
     if (!state.sessions.has(session)) return response.writeHead(404).end()
     if (request.method === 'GET') return state.onStream(response)
     const { id, method, params } = JSON.parse(body || '{}')
-    if (id === undefined) return response.writeHead(202).end()
-    const result = results[method]?.(params, request.headers) ?? (method === 'ping' ? {} : undefined)
+    if (body) state.methods.push(method)
+    if (id === undefined || method === undefined) return response.writeHead(202).end()
+    const result = (await results[method]?.(params, request.headers, body)) ?? (method === 'ping' ? {} : undefined)
     const error = result === undefined ? { code: -32601, message: 'Method not found' } : undefined
     response.writeHead(200, { 'content-type': 'application/json', 'mcp-session-id': session })
     response.end(JSON.stringify({ jsonrpc: '2.0', id, result, error }))

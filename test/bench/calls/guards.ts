@@ -1,0 +1,135 @@
+/** What access costs a call. A release and the checkout take turns at the same server, and then a guarded service and a free one do. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { decide, loadConfig } from '@rollcall/node'
+import { base64 } from '@rollcall/protocol'
+import { httpByHand } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { until } from '../../e2e/support/wait.ts'
+import { withBothBundles } from '../bundles.ts'
+import { compared, median } from '../ratios.ts'
+import { UNLIMITED } from './gateways.ts'
+import { leanCaller } from './lean-client.ts'
+import { onStage } from './stage.ts'
+
+const TURNS = 10
+const CALLS = 200
+/** A cluster can have 5,000, and the stage has made some. */
+const TOKENS = 4_990
+const ALLOW = JSON.stringify({ content: [], structuredContent: { allow: true } })
+
+const startServer = async () => {
+  const intercept = (body) => {
+    const { id, params } = JSON.parse(body || '{}')
+    return (
+      params?.arguments?.caller && [
+        200,
+        `{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":${ALLOW}}`,
+        'application/json',
+      ]
+    )
+  }
+  return Object.assign(await httpByHand(), { intercept })
+}
+
+const prepare = async ({ watch, cluster, urls: [node], env, operator }, server) => {
+  const admin = await operator('token mint --cluster --scope admin -q')
+  const ask = async (method, path, body) => {
+    const headers = { authorization: `Bearer ${admin}`, 'content-type': 'application/json' }
+    const response = await fetch(node + path, { method, headers, body: body && JSON.stringify(body) })
+    const answer = await response.json()
+    assert.ok(response.ok, answer.message)
+    return answer
+  }
+  const setRules = async (services) => {
+    while ((await ask('PUT', '/v1/rules/admins', { teams: [], services, may_widen: true })).has_more);
+  }
+  watch(
+    'shop',
+    ['shop', 'guarded', 'guard'].map((name) => ({ name, url: server.url })),
+  )
+  const callerOf = async (name) => {
+    const params = { name: 'call_tool', arguments: { id: `bench/${name}:about` } }
+    const { value } = await until(60_000, name, () =>
+      leanCaller({ url: `${node}/mcp`, params, token: env.ROLLCALL_TOKEN }),
+    )
+    return value
+  }
+  const fill = async () => {
+    const allow = ['*', ...Array.from({ length: 97 }, (_, at) => `list_${at}_*`)].map((tools) => ({
+      team: 'bench',
+      tools,
+    }))
+    const names = ['shop', 'guarded', ...Array.from({ length: 98 }, (_, at) => `shop-${at}`)]
+    await setRules(
+      names.map((name) => ({ service: `bench/${name}`, allow, disable: [{ tools: 'drop_*', reason: '' }] })),
+    )
+    const { config } = loadConfig({ set: [`mesh.cluster_key_file=${cluster.keyFile}`] }, {})
+    for (let at = 0; at < TOKENS; at++) {
+      const grant = { sha256: randomBytes(32).toString('hex'), scopes: ['call'], teams: [], note: '' }
+      const decision = await decide(config, { kind: 'grant', subjects: [], grant, nowMs: Date.now() })
+      await ask('POST', '/v1/cluster/decisions', { decision: base64(decision) })
+    }
+  }
+  const guard = async () => {
+    const [{ entity_id: id }] = (await ask('GET', '/v1/watchers')).watchers
+    await setRules([
+      { service: 'bench/guarded', guards: ['bench/guard:about'], disable: [] },
+      { service: 'bench/guard', watchers: [{ id, name: '' }], disable: [] },
+    ])
+    const call = await callerOf('guarded')
+    assert.equal((await ask('GET', '/v1/audit/calls?service=bench/guarded&limit=1')).calls[0].guard.verdict, 'allowed')
+    return call
+  }
+  return { call: await callerOf('shop'), fill, guard }
+}
+
+/** Returns the time of a call in each round, for each caller. The first round only warms them up. */
+const inTurns = async (callers, rounds) => {
+  const micros = Array.from({ length: rounds + 1 }, () => callers.map(() => 0))
+  for (const round of micros)
+    for (let turn = 0; turn < TURNS; turn++)
+      for (const [at, call] of callers.entries()) {
+        const startedMs = performance.now()
+        for (let done = 0; done < CALLS; done++) await call()
+        round[at] += (1_000 * (performance.now() - startedMs)) / (TURNS * CALLS)
+      }
+  return micros.slice(1)
+}
+
+const compare = async (stages, rounds) => {
+  const server = await startServer()
+  try {
+    const [theirs, ours] = await Promise.all(stages.map((stage) => prepare(stage, server)))
+    const besideRelease = async (what) => {
+      const times = await inTurns([theirs.call, ours.call], rounds)
+      return compared(
+        times.map(([other, own]) => ({
+          theirs: [{ what, value: other, unit: 'µs' }],
+          ours: [{ what, value: own, unit: 'µs' }],
+        })),
+      )
+    }
+    const withoutRules = await besideRelease('a call without rules')
+    await Promise.all([theirs.fill(), ours.fill()])
+    const withRules = await besideRelease('a call with 10,000 rules and 5,000 tokens')
+    const times = await inTurns([ours.call, await ours.guard()], rounds)
+    const value = median(times.map(([free, guarded]) => guarded / free))
+    return [
+      ...withoutRules,
+      ...withRules,
+      { what: 'a call with a guard against one without', value, unit: '×', goal: { is: 'at most', value: 2.2 } },
+    ]
+  } finally {
+    server.close()
+  }
+}
+
+export const guards = ({ argument, quick }) =>
+  withBothBundles(argument, (released, checkout) =>
+    onStage(
+      1,
+      UNLIMITED,
+      (theirs) => onStage(1, UNLIMITED, (ours) => compare([theirs, ours], quick ? 3 : 5), checkout),
+      released,
+    ),
+  )
