@@ -72,7 +72,7 @@ describe('C1: a new node joins with an invitation', () => {
       const node = await start(freshConfig(folder))
       const invitation = await invitationOf(freshConfig(folder), { addresses: node.meshAddresses })
       const guestFolder = newFolder()
-      const guest = await start(freshConfig(guestFolder), invitation)
+      const guest = await start(freshConfig(guestFolder), { invitation })
       await until('the guest is connected', () => (connectedPeers(guest).length > 0 ? true : undefined))
       assert.equal(existsSync(join(guestFolder, CLUSTER_KEY_FILE)), false, 'it can admit nobody')
       await guest.stop()
@@ -95,7 +95,7 @@ describe('C1: a new node joins with an invitation', () => {
         return true
       })
       const forIt = await invitationOf(freshConfig(folder), { ...options, nodeId: lone.registry.cluster.nodeId })
-      const joined = await start(freshConfig(loneFolder), forIt)
+      const joined = await start(freshConfig(loneFolder), { invitation: forIt })
       await until('it is connected', () => (connectedPeers(joined).length > 0 ? true : undefined))
       await joined.stop()
       const again = await start(freshConfig(loneFolder))

@@ -54,7 +54,7 @@ const pair = async (...set: string[]) => {
   const [home, away] = [newFolder(), newFolder()]
   const founder = await start(config(home, ...set))
   const invitation = await invitationOf(config(home), founder)
-  const guest = await start(config(away, ...set), invitation)
+  const guest = await start(config(away, ...set), { invitation })
   for (const folder of [home, away]) await holds('saved', () => savedIn(folder).members[0]?.addresses.length === 1)
   return { home, away, founder, guest, invitation }
 }
@@ -120,7 +120,7 @@ test('G5: a removed member is no longer dialed, not even at the address of the i
   assert.ok((await guest.registry.cluster.decide(await decide(config(home), decision))).ok)
   await holds('dropped', () => savedIn(away).members.length + savedIn(away).addresses.length === 0)
   await guest.stop()
-  assert.deepEqual(problemsOf(await start(config(away), invitation)), [])
+  assert.deepEqual(problemsOf(await start(config(away), { invitation })), [])
 })
 
 test('G5: a member that the operator forgets is no longer dialed', async () => {
