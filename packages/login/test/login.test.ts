@@ -76,7 +76,7 @@ const open = (t: TestContext, settings: LoginSettings, handles = new Map<string,
   const [clock, log] = [new ManualClock(), new LinesLog()]
   const issuers = settings.issuers.map((own) => new Issuer(own, { clock, log }))
   const ended = new Map()
-  const rules = { isCurrent: true, size: 1, version: 0, get: ({ item }) => ended.get(item) }
+  const rules = { isCurrent: true, size: 1, version: 0, get: ({ subject }) => ended.get(subject) }
   const tokens = new IssuedTokens({ issuers, grants: settings.grants, holders: handles, clock, rules })
   const login = { issuer: issuers[0], tokens, stop: () => issuers.map((one) => one.stop()) }
   t.after(() => login.stop())

@@ -84,8 +84,9 @@ test('A3: beyond their limit, new records replace the oldest, and the chain of a
     await cluster.pass(6_000)
     for (const subject of ['a', 'b', 'c', 'd'])
       await cluster.until(first.registry.rules.change(disabling(subject), CONTEXT))
+    const { rules } = second.runtime.inside.state
     assert.deepEqual(
-      second.runtime.inside.state.rules.oldestRecords(2).map(({ values }) => values[2]),
+      rules.oldestRecords(2).map((place) => rules.get({ kind: 'record', place }).texts[2]),
       ['c', 'd'],
     )
     await first.crash()
