@@ -93,6 +93,20 @@ const marksOf = (page: Page, tool: string): Locator =>
   region(page, 'Tools').getByRole('listitem').filter({ hasText: tool }).locator('.tag')
 const ran = (): readonly string[] => ledger.ran.map(({ name }) => name)
 
+test('the page of a service explains who can call a tool as the command does, and follows the rules', {
+  skip,
+}, async () => {
+  const page = await open('support', LEDGER)
+  const rules = region(page, 'Rules')
+  await rules.getByLabel('Team that calls').selectOption('support')
+  await rules.getByLabel('Tool to call').selectOption('close_books')
+  await rules.getByText('Yes, because no rule limits who may call payments/ledger.').waitFor()
+  await command('service disable payments/ledger:close_books --reason audit', 'payments')
+  const { reason } = await ask('/v1/can?caller=support&target=payments/ledger:close_books')
+  await rules.getByText(`No, because ${reason}.`).waitFor()
+  await command('service enable payments/ledger:close_books', 'payments')
+})
+
 test('a destructive tool is marked, never preselected, and runs only after a question', { skip }, async () => {
   const page = await open('payments', LEDGER)
   const tools = page.getByLabel('Tool', { exact: true })

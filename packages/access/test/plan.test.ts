@@ -9,7 +9,7 @@ import {
   differencesOf,
   draftsFor,
   draftsOf,
-  dueParts,
+  dueBatches,
   plan,
   planRules,
   policyOf,
@@ -86,8 +86,8 @@ class Cluster {
     const wanted = wantedRulesOf(file, teams, prune)
     const plans = planRules(this.snapshot, wanted)
     if (!plans.ok) return undefined
-    const differences = plans.value.flatMap(({ parts }) => parts).flatMap(differencesOf)
-    const rules = { differences, unmatched: [], has_more: dueParts(plans.value, true).length > 0 }
+    const differences = plans.value.flatMap(({ batches }) => batches).flatMap(differencesOf)
+    const rules = { differences, unmatched: [], has_more: dueBatches(plans.value, true).length > 0 }
     const sources = [{ name: 'policy', settings: this.settings }]
     const present = { applied: 1, sources, nodes: [], teams, needsApproval: this.needsApproval, rules }
     return { ...plan(file, present, prune), wanted }
@@ -100,8 +100,8 @@ class Cluster {
       if (step.kind === 'settings') this.settings = step.settings
       if (step.kind === 'remove_team') this.teams.delete(step.team.name)
       if (step.kind === 'create_teams') for (const name of step.names) this.teams.add(name)
-      const parts = step.kind === 'rules' ? dueParts(planRules(this.snapshot, wanted).value, step.mayWiden) : []
-      for (const draft of parts.flatMap(draftsOf)) yield this.store(draft)
+      const batches = step.kind === 'rules' ? dueBatches(planRules(this.snapshot, wanted).value, step.mayWiden) : []
+      for (const draft of batches.flatMap(draftsOf)) yield this.store(draft)
       yield
     }
   }

@@ -15,15 +15,21 @@ const TURNS = 10
 const CALLS = 200
 /** A cluster can have 5,000, and the stage has made some. */
 const TOKENS = 4_990
+const ALLOWED = ['*', ...Array.from({ length: 97 }, (_, at) => `list_${at}_*`)].map((tools) => ({
+  team: 'bench',
+  tools,
+}))
+const HI = JSON.stringify({ content: [{ type: 'text', text: 'hi' }] })
 const ALLOW = JSON.stringify({ content: [], structuredContent: { allow: true } })
 
 const startServer = async () => {
   const intercept = (body) => {
     const { id, params } = JSON.parse(body || '{}')
+    const result = params?.arguments?.caller ? ALLOW : HI
     return (
-      params?.arguments?.caller && [
+      params?.name === 'about' && [
         200,
-        `{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":${ALLOW}}`,
+        `{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":${result}}`,
         'application/json',
       ]
     )
@@ -55,14 +61,9 @@ const prepare = async ({ watch, cluster, urls: [node], env, operator }, server) 
     return value
   }
   const fill = async () => {
-    const allow = ['*', ...Array.from({ length: 97 }, (_, at) => `list_${at}_*`)].map((tools) => ({
-      team: 'bench',
-      tools,
-    }))
     const names = ['shop', 'guarded', ...Array.from({ length: 98 }, (_, at) => `shop-${at}`)]
-    await setRules(
-      names.map((name) => ({ service: `bench/${name}`, allow, disable: [{ tools: 'drop_*', reason: '' }] })),
-    )
+    for (const name of names)
+      await setRules([{ service: `bench/${name}`, allow: ALLOWED, disable: [{ tools: 'drop_*', reason: '' }] }])
     const { config } = loadConfig({ set: [`mesh.cluster_key_file=${cluster.keyFile}`] }, {})
     for (let at = 0; at < TOKENS; at++) {
       const grant = { sha256: randomBytes(32).toString('hex'), scopes: ['call'], teams: [], note: '' }
@@ -73,7 +74,7 @@ const prepare = async ({ watch, cluster, urls: [node], env, operator }, server) 
   const guard = async () => {
     const [{ entity_id: id }] = (await ask('GET', '/v1/watchers')).watchers
     await setRules([
-      { service: 'bench/guarded', guards: ['bench/guard:about'], disable: [] },
+      { service: 'bench/guarded', allow: ALLOWED, guards: ['bench/guard:about'], disable: [] },
       { service: 'bench/guard', watchers: [{ id, name: '' }], disable: [] },
     ])
     const call = await callerOf('guarded')

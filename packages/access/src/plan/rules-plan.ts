@@ -29,7 +29,7 @@ import { policyOf } from '../policy.ts'
 import { type Snapshot, serviceIn, titleOfScope } from '../snapshot.ts'
 import { scopesWithRules } from './admin-rules.ts'
 import { afterSteps, brokenAssertion, scopeNamed, toolNamed } from './outcome.ts'
-import { type Part, ServicePlan, wantedIn } from './service-plan.ts'
+import { type Batch, ServicePlan, wantedIn } from './service-plan.ts'
 
 /** Each one is a further call before every call. */
 const GUARDS_MAX = 4
@@ -60,12 +60,12 @@ export const planRules = (snapshot: Snapshot, wanted: WantedRulesJson): Result<r
       : [],
   )
   const all = [...written.keys(), ...leftOut]
-  const parts = all.flatMap((plan) => plan.parts)
-  const excess = snapshot.rules.excessOf(parts.flatMap(draftsOf))
+  const batches = all.flatMap((plan) => plan.batches)
+  const excess = snapshot.rules.excessOf(batches.flatMap(draftsOf))
   if (excess !== undefined) return invalid('', excess.message)
   const after = afterSteps(
     snapshot,
-    parts.flatMap(({ steps }) => steps),
+    batches.flatMap(({ steps }) => steps),
   )
   return (
     typoIn(snapshot, written, leftOut) ??
@@ -125,10 +125,10 @@ const isOneTool = ({ team, service, tool }: Guard['guard']): boolean =>
   tool.length <= LIMITS.toolNameCharsMax
 
 /** A stored rule that does not fit its service stays valid, so that an export is. A pattern that cannot work never is. */
-const misfitIn = (snapshot: Snapshot, { scope, parts, wanted }: ServicePlan): string | undefined => {
+const misfitIn = (snapshot: Snapshot, { scope, batches, wanted }: ServicePlan): string | undefined => {
   const found = serviceIn(snapshot, scope)
   const targetOf = (rule: ServiceRule): Target => ({ ...scope, found, tools: toolsOfRule(rule) })
-  const added = parts.flatMap(({ steps }) => steps).filter(({ sets }) => sets)
+  const added = batches.flatMap(({ steps }) => steps).filter(({ sets }) => sets)
   const problems = [
     ...added.map(({ rule }) => whyMisfit(snapshot, rule.kind, targetOf(rule))),
     ...[...(wanted.allow ?? []), ...wanted.disables].map((rule) => whyForeign(snapshot, targetOf(rule))),
@@ -142,8 +142,8 @@ const typoIn = (
   written: ReadonlyMap<ServicePlan, string>,
   leftOut: readonly ServicePlan[],
 ): Failure | undefined => {
-  const losesRules = ({ scope, parts }: ServicePlan): boolean =>
-    parts.some(({ differences }) => differences.some(({ change }) => change !== 'keep')) &&
+  const losesRules = ({ scope, batches }: ServicePlan): boolean =>
+    batches.some(({ differences }) => differences.some(({ change }) => change !== 'keep')) &&
     serviceIn(snapshot, scope) !== undefined
   const losing = Map.groupBy(leftOut.filter(losesRules), ({ scope }) => scope.team)
   for (const [{ scope }, service] of written) {
@@ -199,21 +199,23 @@ export const unmatchedIn = (snapshot: Snapshot, plan: ServicePlan): readonly str
   return [...new Set(all)]
 }
 
-const PHASES: readonly Part['phase'][] = ['first', 'service', 'last']
+const PHASES: readonly Batch['phase'][] = ['first', 'service', 'last']
 
-/** Returns the parts that change something, in the order in which they must be stored. */
-export const dueParts = (plans: readonly ServicePlan[], mayWiden: boolean): readonly Part[] => {
-  const due = plans.flatMap(({ parts }) => parts).filter((part) => part.steps.length > 0 && (mayWiden || !part.widens))
-  return PHASES.flatMap((phase) => due.filter((part) => part.phase === phase))
+/** Returns the batches that change something, in the order in which they must be stored. */
+export const dueBatches = (plans: readonly ServicePlan[], mayWiden: boolean): readonly Batch[] => {
+  const due = plans
+    .flatMap(({ batches }) => batches)
+    .filter((batch) => batch.steps.length > 0 && (mayWiden || !batch.widens))
+  return PHASES.flatMap((phase) => due.filter((batch) => batch.phase === phase))
 }
 
-export const draftsOf = ({ steps }: Part): readonly RuleDraft[] =>
+export const draftsOf = ({ steps }: Batch): readonly RuleDraft[] =>
   steps.map(({ rule, sets }) => (sets ? setRule(rule) : endRule(rule)))
 
-export const differencesOf = ({ scope, differences }: Part): readonly PolicyDifferenceJson[] =>
+export const differencesOf = ({ scope, differences }: Batch): readonly PolicyDifferenceJson[] =>
   differences.map((one) => ({ ...one, text: `${titleOfScope(scope)}: ${one.text}` }))
 
-export const deedsOf = (snapshot: Snapshot, { scope, differences }: Part): readonly Deed[] => {
+export const deedsOf = (snapshot: Snapshot, { scope, differences }: Batch): readonly Deed[] => {
   const found = serviceIn(snapshot, scope)
   const team = snapshot.cluster.teams.list().find(({ name }) => name === scope.team)?.id
   const name = found?.name ?? (team === undefined ? titleOfScope(scope) : scope.service || '*')

@@ -27,7 +27,7 @@ export interface RuleStep {
  * Changes that are stored together. A guard, and a disable of a whole team, also concern other services. So they are set before the
  * rules of any service change, and lifted afterwards.
  */
-export class Part {
+export class Batch {
   readonly scope: RuleScope
   readonly phase: 'first' | 'service' | 'last'
   /** Their texts do not name the service. */
@@ -35,7 +35,7 @@ export class Part {
   readonly restricting: RuleStep[] = []
   readonly permitting: RuleStep[] = []
 
-  constructor(scope: RuleScope, phase: Part['phase']) {
+  constructor(scope: RuleScope, phase: Batch['phase']) {
     this.scope = scope
     this.phase = phase
   }
@@ -97,9 +97,9 @@ const byIdentity = <R extends ServiceRule>(rules: readonly R[]): ReadonlyMap<str
 export class ServicePlan {
   readonly scope: RuleScope
   readonly wanted: WantedService
-  readonly #first: Part
-  readonly #own: Part
-  readonly #last: Part
+  readonly #first: Batch
+  readonly #own: Batch
+  readonly #last: Batch
   readonly #snapshot: Snapshot
   readonly #stored: readonly InForce[]
   readonly #prunes: boolean
@@ -107,9 +107,9 @@ export class ServicePlan {
   constructor(snapshot: Snapshot, { team, service }: RuleScope, wanted: WantedService, prunes: boolean) {
     this.scope = { team, service }
     this.wanted = wanted
-    this.#first = new Part(this.scope, 'first')
-    this.#own = new Part(this.scope, 'service')
-    this.#last = new Part(this.scope, 'last')
+    this.#first = new Batch(this.scope, 'first')
+    this.#own = new Batch(this.scope, 'service')
+    this.#last = new Batch(this.scope, 'last')
     this.#snapshot = snapshot
     this.#stored = snapshot.rules.of(this.scope)
     this.#prunes = prunes
@@ -120,7 +120,7 @@ export class ServicePlan {
     this.#planGuards()
   }
 
-  get parts(): readonly Part[] {
+  get batches(): readonly Batch[] {
     return [this.#first, this.#own, this.#last]
   }
 
@@ -129,16 +129,16 @@ export class ServicePlan {
     const limit = limitIn(this.#stored, list, true)
     const listed = this.wanted[list]
     if (listed === undefined) return limit && this.#planOpening(limit)
-    const part = this.#own
+    const batch = this.#own
     const wanted = byIdentity(listed)
     const held = counting ?? []
     const present = byIdentity(held)
     const extra = held.filter((rule) => !wanted.has(identityOf(rule)))
     const added = [...wanted.values()].filter((rule) => !present.has(identityOf(rule)))
-    if (limit === undefined) part.note('add', LIMIT_TEXTS[list])
+    if (limit === undefined) batch.note('add', LIMIT_TEXTS[list])
     for (const rule of added)
-      part.note('add', textOf(rule), counting !== undefined && !held.some((one) => includes(one, rule)))
-    for (const rule of byIdentity(extra).values()) part.note('remove', textOf(rule))
+      batch.note('add', textOf(rule), counting !== undefined && !held.some((one) => includes(one, rule)))
+    for (const rule of byIdentity(extra).values()) batch.note('remove', textOf(rule))
     // The team has taken these back, and could set them again.
     const dormant = limit?.keptOfTeam.filter((identity) => !present.has(identity)) ?? []
     // The file takes over an allow that a command or an earlier release has set, so that deleting its line ends it.
@@ -149,10 +149,10 @@ export class ServicePlan {
     // An admin's rule can be on without any limit, after changes that did not see each other.
     const idle = counting === undefined ? this.#ofAdmins(list).filter((rule) => !wanted.has(identityOf(rule))) : []
     const keptOfTeam = held.flatMap((rule) => (rule.isOfAdmin || extra.includes(rule) ? [] : identityOf(rule)))
-    part.restricting.push(set({ kind: 'limit', ...this.scope, isOfAdmin: true, list, keptOfTeam }))
-    part.restricting.push(...[...extra, ...idle].map(end))
+    batch.restricting.push(set({ kind: 'limit', ...this.scope, isOfAdmin: true, list, keptOfTeam }))
+    batch.restricting.push(...[...extra, ...idle].map(end))
     for (const rule of [...added, ...adopted])
-      part.permitting.push(
+      batch.permitting.push(
         set(rule.kind === 'watcher' ? { ...rule, name: nameOfWatcher(this.#snapshot, rule.watcher) } : rule),
       )
   }
@@ -162,12 +162,12 @@ export class ServicePlan {
    * Its watchers stay with the limit, because whoever deletes that whole list wants more watchers to get calls, and not none.
    */
   #planOpening(limit: Limit): void {
-    const part = this.#own
+    const batch = this.#own
     const own = this.#ofAdmins(limit.list)
-    this.#noteLeftOver(part, LIMIT_TEXTS[limit.list])
-    for (const rule of own) part.note(this.#prunes || isOfFile(rule) ? 'remove' : 'extra', textOf(rule))
-    part.restricting.push(...(this.#prunes ? own : own.filter(isOfFile)).map(end))
-    if (this.#prunes) part.permitting.push(end(limit))
+    this.#noteLeftOver(batch, LIMIT_TEXTS[limit.list])
+    for (const rule of own) batch.note(this.#prunes || isOfFile(rule) ? 'remove' : 'extra', textOf(rule))
+    batch.restricting.push(...(this.#prunes ? own : own.filter(isOfFile)).map(end))
+    if (this.#prunes) batch.permitting.push(end(limit))
   }
 
   #planDisables(): void {
@@ -207,13 +207,13 @@ export class ServicePlan {
     return ofKind(rules, kind)
   }
 
-  #lift(part: Part, rule: Disable | Guard): void {
-    this.#noteLeftOver(part, textOf(rule))
-    if (this.#prunes) part.permitting.push(end(rule))
+  #lift(batch: Batch, rule: Disable | Guard): void {
+    this.#noteLeftOver(batch, textOf(rule))
+    if (this.#prunes) batch.permitting.push(end(rule))
   }
 
-  #noteLeftOver(part: Part, text: string): void {
-    part.note(this.#prunes ? 'remove' : 'extra', text, this.#prunes)
+  #noteLeftOver(batch: Batch, text: string): void {
+    batch.note(this.#prunes ? 'remove' : 'extra', text, this.#prunes)
   }
 }
 

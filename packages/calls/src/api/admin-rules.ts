@@ -1,13 +1,13 @@
 /** `/v1/rules/admins`: all rules of admins at once, as a policy file has them (Q8). */
 import {
   adminRulesOf,
+  type Batch,
   changerDenial,
   deedsOf,
   differencesOf,
   draftsOf,
-  dueParts,
+  dueBatches,
   needsApproval,
-  type Part,
   planRules,
   scopesWithRules,
   unmatchedIn,
@@ -94,32 +94,32 @@ export const adminRuleRoutes: readonly Route[] = [
       const [{ registry }, { body }] = [call.context, call]
       if (body.check)
         return mapResult(planRules(registry, body), (plans) => ({
-          differences: plans.flatMap(({ parts }) => parts).flatMap(differencesOf),
+          differences: plans.flatMap(({ batches }) => batches).flatMap(differencesOf),
           asserted: body.asserted.length,
           unmatched: plans.flatMap((plan) => unmatchedIn(registry, plan)),
-          has_more: dueParts(plans, true).length > 0,
+          has_more: dueBatches(plans, true).length > 0,
         }))
       const done = { differences: [] as PolicyDifferenceJson[], unmatched: [], has_more: false }
       const outcome = await changeRules(call, (): Result<RulePlan> => {
         const plans = changerDenial(registry, call.request.principal) ?? planRules(registry, body)
         if (!plans.ok) return plans
-        const due = dueParts(plans.value, body.may_widen)
+        const due = dueBatches(plans.value, body.may_widen)
         const first = firstOf(due)
         Object.assign(done, {
           differences: first.flatMap(differencesOf),
           has_more: first.length < due.length,
-          held_back: due.length < dueParts(plans.value, true).length,
+          held_back: due.length < dueBatches(plans.value, true).length,
         })
-        return ok({ drafts: first.flatMap(draftsOf), deeds: first.flatMap((part) => deedsOf(registry, part)) })
+        return ok({ drafts: first.flatMap(draftsOf), deeds: first.flatMap((batch) => deedsOf(registry, batch)) })
       })
       return mapResult(outcome, ({ changed: _, ...confirmation }) => ({ ...done, ...confirmation }))
     },
   }),
 ]
 
-const firstOf = (parts: readonly Part[]): readonly Part[] => {
+const firstOf = (batches: readonly Batch[]): readonly Batch[] => {
   let count = 0
-  return parts.filter(({ steps }, at) => {
+  return batches.filter(({ steps }, at) => {
     count += steps.length
     return at === 0 || count <= DRAFTS_AT_ONCE
   })
