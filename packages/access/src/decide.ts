@@ -111,7 +111,16 @@ export const decideByRules = (
   if (stopped !== undefined) return stopped
   // At the own address, a skill can have another name, which only its watcher knows.
   if (tool === undefined || (isAgent(instance) && !fingerprintsOf(instance).has(tool))) return permit
-  return toolRefusal(policy, permit, tool, () => fingerprintAt(snapshot, instance, tool)) ?? permit
+  const refused = toolRefusal(policy, permit, tool, () => fingerprintAt(snapshot, instance, tool))
+  return (
+    refused ?? (policy.guards.length > 0 && isRespelled(instance, tool) ? words.respelled(policy.guards[0]) : permit)
+  )
+}
+
+/** A guard compares names exactly, and a lenient server may run `refund` for `Refund `. */
+const isRespelled = (instance: EntityView, tool: string): boolean => {
+  const registered = fingerprintsOf(instance)
+  return !registered.has(tool) && registered.keys().some((name) => spelling(name) === spelling(tool))
 }
 
 /** What the rules say whichever instances run, and whatever waits for approval. @param teams names of the caller's teams. */

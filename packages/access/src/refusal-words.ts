@@ -82,6 +82,14 @@ export const guarded = (rule: InForce<Guard> | undefined): Refusal =>
     rule,
   )
 
+export const respelled = (rule: InForce<Guard> | undefined): Refusal =>
+  refusal(
+    'guarded',
+    'the service has a guard, so the name of a tool must be spelled exactly',
+    'Use the name as it is listed.',
+    rule,
+  )
+
 export const GUARD_WITHOUT_WATCHERS: Refusal = refusal(
   'other_watcher',
   'no admin has limited its watchers, so any member of its team could answer in its place',

@@ -113,7 +113,10 @@ export const looseName = (name: string): string =>
     : name.replace(/\0.*/s, '').normalize('NFKC').toLowerCase().toUpperCase().replace(/\p{M}/gu, '')
 
 const DECIDING = new Map(
-  ['id', 'method', 'params', 'result', 'name', '_meta', 'inputResponses'].map((name) => [looseName(name), name]),
+  ['id', 'method', 'params', 'result', 'name', 'arguments', '_meta', 'inputResponses'].map((name) => [
+    looseName(name),
+    name,
+  ]),
 )
 
 /** Returns the name of a member that another parser could take for a different one, or read from a different place. */

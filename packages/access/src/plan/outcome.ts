@@ -1,4 +1,5 @@
 /** Looks at the rules as they will be once a plan is carried out, and checks the answers that its file asserts (Q10). */
+
 import type { AssertedJson } from '@rollcall/answers'
 import {
   ALL_TOOLS,
@@ -13,11 +14,12 @@ import {
   type RuleScope,
   type ServiceRule,
 } from '@rollcall/protocol'
+import { whyUnmatched } from '../change/matches.ts'
 import { parseTarget } from '../change/target.ts'
 import { decideByPolicy } from '../decide.ts'
 import { permittedBecause } from '../explain.ts'
 import { policyOf } from '../policy.ts'
-import { type Snapshot, titleOfScope } from '../snapshot.ts'
+import { type Snapshot, serviceIn, titleOfScope } from '../snapshot.ts'
 import type { RuleStep } from './service-plan.ts'
 
 /** A name means what it means in `rollcall service allow`. That of a team which does not exist yet stands for itself. */
@@ -90,3 +92,11 @@ const whyBroken = (after: Snapshot, { team, target, can }: AssertedJson): string
   const cause = decision.reason === 'not_allowed' ? `no rule allows it to ${team}` : decision.message
   return `the file says that ${team} can call ${target}, but ${cause}`
 }
+
+/** An answer about a mistyped name can hold, and still says nothing about the tool that was meant. */
+export const unmatchedAssertions = (snapshot: Snapshot, asserted: readonly AssertedJson[]): readonly string[] =>
+  asserted.flatMap(({ team, target, can }) => {
+    const { tool, ...scope } = toolNamed(snapshot, target)
+    const why = whyUnmatched(snapshot, { ...scope, tools: tool || ALL_TOOLS, found: serviceIn(snapshot, scope) }, false)
+    return why ? `the file says that ${team} ${can ? 'can' : 'cannot'} call ${target}, but ${why}` : []
+  })

@@ -10,6 +10,7 @@ import {
   needsApproval,
   planRules,
   scopesWithRules,
+  unmatchedAssertions,
   unmatchedIn,
 } from '@rollcall/access'
 import {
@@ -96,7 +97,10 @@ export const adminRuleRoutes: readonly Route[] = [
         return mapResult(planRules(registry, body), (plans) => ({
           differences: plans.flatMap(({ batches }) => batches).flatMap(differencesOf),
           asserted: body.asserted.length,
-          unmatched: plans.flatMap((plan) => unmatchedIn(registry, plan)),
+          unmatched: [
+            ...plans.flatMap((plan) => unmatchedIn(registry, plan)),
+            ...unmatchedAssertions(registry, body.asserted),
+          ],
           has_more: dueBatches(plans, true).length > 0,
         }))
       const done = { differences: [] as PolicyDifferenceJson[], unmatched: [], has_more: false }

@@ -211,8 +211,7 @@ export class Connections {
     const { registry } = this.#host
     const decision = decide(registry, caller, entity, USE)
     if (decision.ok) return undefined
-    // A limited token is for its tools alone.
-    if (!isMember(caller, entity) || caller.tools !== undefined || isOfBystander(decision)) return decision
+    if (!isMember(caller, entity) || isOfBystander(decision)) return decision
     return isOfOtherWatcher(registry, policyAt(registry, entity), entity) ? decision : undefined
   }
 
@@ -313,8 +312,9 @@ const hostOf = ({
 
 const isShared = ({ record }: EntityView): boolean => record.profile.callable?.login === 'shared'
 
-const isMember = ({ teams }: Principal, { record }: EntityView): boolean =>
-  teams.some((team) => team === record.developerId)
+/** A token that is limited to tools does not act for its team. */
+const isMember = ({ teams, tools }: Principal, { record }: EntityView): boolean =>
+  tools === undefined && teams.some((team) => team === record.developerId)
 
 const onlyMembers = (service: CatalogService): Failure =>
   fail('forbidden', `all callers of ${titleOf(service)} share one login, which only a member of its team can change`)

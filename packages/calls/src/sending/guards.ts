@@ -27,19 +27,25 @@ import type { McpCall } from '../tools.ts'
 
 const ANSWER_MS = 5_000
 const REASON_CHARS_MAX = 500
+const NO_VERDICT = 'the call was not sent, because its guard gave no verdict'
 const TOO_SLOW = notRun('timeout', `it has not answered within ${ANSWER_MS / 1_000} s`)
 
 /** These carry nothing of the caller to a server. Every other method is guarded, also one that we do not know. */
 const UNGUARDED: ReadonlySet<string> = new Set([
-  ...['initialize', 'server/discover', 'ping', 'logging/setLevel', 'subscriptions/listen'],
+  ...['initialize', 'server/discover', 'ping', 'logging/setLevel'],
   ...['tools', 'prompts', 'resources', 'resources/templates', 'tasks', 'skills'].map((what) => `${what}/list`),
   ...['get', 'result', 'cancel'].map((step) => `tasks/${step}`),
   ...['initialized', 'cancelled', 'roots/list_changed'].map((what) => `notifications/${what}`),
 ])
 
-const isUnguarded = ({ method, value }: McpMessage): boolean =>
+const isUnguarded = ({ method, value, params }: McpMessage): boolean => {
   // The answer to a ping is empty.
-  method === undefined ? value.error === undefined && JSON.stringify(value.result) === '{}' : UNGUARDED.has(method)
+  if (method === undefined) return value.error === undefined && JSON.stringify(value.result) === '{}'
+  // Beside its switches, a subscription can name resources.
+  if (method === 'subscriptions/listen')
+    return Object.values(objectAt(params, 'notifications')).every((one) => typeof one === 'boolean')
+  return UNGUARDED.has(method)
+}
 
 /** Returns the guards that must allow this request. */
 export const guardsOf = (
@@ -93,7 +99,10 @@ export class Guards {
     for (const guard of guards) refusal ??= await this.#ask(guard, question, call)
     const verdict = refusal === undefined ? 'allowed' : refusal.code === 'forbidden' ? 'refused' : 'failed'
     call.onGuarded?.({ verdict, durationMs: Math.round(clock.monotonicMs() - startedMs) })
-    return refusal
+    // Who may not read learns nothing about the guard's service.
+    return refusal !== undefined && verdict === 'failed' && call.sees === 'usable'
+      ? notRun(refusal.code, NO_VERDICT, refusal.details)
+      : refusal
   }
 
   async #ask(rule: Guard, question: WrittenObject, call: McpCall): Promise<NotRun | undefined> {
@@ -176,7 +185,7 @@ const refusalIn = (rule: Guard, result: JsonObject): NotRun | undefined => {
   if (allow === true) return undefined
   if (allow !== false) return unasked(rule, 'its answer has neither {"allow": true} nor {"allow": false}')
   const why = typeof reason === 'string' && reason !== '' ? `: ${cutText(reason, REASON_CHARS_MAX)}` : ''
-  return notRun('forbidden', `the guard ${identityOf(rule)} has refused the call${why}`, { rule: 'guard' })
+  return notRun('forbidden', `a guard has refused the call${why}`, { rule: 'guard' })
 }
 
 /** @param limit a rate limit, whose advice on when to repeat the call still holds. */

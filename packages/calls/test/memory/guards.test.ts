@@ -64,6 +64,11 @@ const ENTRANCES = {
   'tools/call': atOwn({ id: 1, method: 'tools/call', params: { name: 'get_balance' } }),
   'resources/read': atOwn({ id: 1, method: 'resources/read', params: { uri: 'ledger://2026' } }),
   'prompts/get': atOwn({ id: 1, method: 'prompts/get', params: { name: 'audit' } }),
+  'a subscription to a resource': atOwn({
+    id: 1,
+    method: 'subscriptions/listen',
+    params: { notifications: { resourceSubscriptions: ['ledger://2026'] } },
+  }),
   'an unknown method': atOwn({ id: 1, method: 'ledger/list' }),
   'an unknown notification': atOwn({ method: 'notifications/pay', params: { amount: 1 } }),
   'the reply to a question': atOwn({ id: 1, result: { action: 'accept', content: { sure: true } } }),
@@ -124,6 +129,16 @@ test('Q9: arguments that a server could read in another way than the guard are r
   )
 })
 
+test('Q9: neither the name of a tool nor its arguments get past the guard in another spelling', async () => {
+  const before = arrivals()
+  for (const [params, pattern] of [
+    [{ name: 'Get_Balance ' }, /must be spelled exactly/],
+    [{ name: 'get_balance', Arguments: { sum: 9 } }, /differs from another name only in case/],
+  ])
+    assert.match(await atOwn({ id: 1, method: 'tools/call', params })(b), pattern)
+  assert.equal(arrivals(), before)
+})
+
 test('Q9: nobody but a node calls the guard, and it hears of no call that a rule refuses', async () => {
   const before = guard.ran.length
   for (const tool of ['check', 'CHECK'])
@@ -143,7 +158,7 @@ test('Q9: a verdict can be JSON in the only text of the result', async () => {
 
 test('Q9: a refusal has its reason, and the log has each verdict with its time', async () => {
   guard.answer = verdict({ allow: false, reason: 'over the quota' })
-  await assertAll(false, /the guard payments\/guard:check has refused the call: over the quota/)
+  await assertAll(false, /a guard has refused the call: over the quota/)
   const lines = await done('audit log --calls --service payments/ledger', { token: payments })
   assert.match(lines, /get_balance.*: forbidden after \d+ ms; guard: refused after \d+ ms/)
   assert.match(lines, /get_balance.*: ok after \d+ ms; guard: allowed after \d+ ms/)
@@ -175,6 +190,8 @@ test('Q9, R13: a guard that is down lets nothing through, and its services are n
   const { calls } = await accountAt(b.url, support).ask('GET', '/v1/services/payments/ledger')
   assert.deepEqual([calls.callable, calls.reason], [false, 'guard_down'])
   assert.equal(JSON.parse(await post(b, { id: 'payments/ledger:get_balance' })).ran, 'no')
+  const onlyCalls = accountAt(b.url, await cluster.mint('--scope call'))
+  assert.match(await onlyCalls.call('payments/ledger:get_balance'), /because its guard gave no verdict$/)
   await applied(TEAMS, '--prune')
   await eventually('a call', async () => /done/.test(await post(b, { id: 'payments/ledger:get_balance' })))
 })

@@ -1,9 +1,11 @@
 /** A rule does what its author believes, or they are told: patterns, asserted answers, limits, and whom a change affects. */
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { DeveloperClient } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
 import { parseTeamToken } from '@rollcall/protocol'
 import { operatorOf } from '../../../../test/access/policy-support.ts'
@@ -84,6 +86,12 @@ test('Q10: a file that breaks one of its own answers changes nothing, and names 
   assert.match((await apply(fileOf('can = ["payments/*"]', ''))).stderr, /invalid target/)
   assert.equal(a.registry.rules.version, before)
 
+  const mistyped = await apply(fileOf('cannot = ["payments/ledger:refnud"]', 'allow.support = ["refund"]'), '--check')
+  assert.match(
+    mistyped.stderr,
+    /support cannot call payments\/ledger:refnud, but no tool matches "refnud" now; did you mean "refund"/,
+  )
+
   // A disable for an incident neither breaks an answer nor makes one true.
   await done('service disable payments/ledger', asAdmin)
   assert.equal((await apply(fileOf(answers, ''), '--yes --prune')).code, 2)
@@ -159,6 +167,11 @@ test('Q4: a disable ends a relayed answer that has no end of its own', async () 
   const { url } = await accountAt(b.url, support).ask('GET', '/v1/relay')
   const open = () => fetch(`${url}/payments/site/`, { headers: bearer(support) })
   const answer = await eventually('the stream', () => open().then((one) => one.ok && one))
+  const { calls: collected } = await accountAt(b.url, support).ask(
+    'GET',
+    '/v1/audit/calls?service=payments/site&cursor=start',
+  )
+  assert.equal(collected.at(-1).outcome, 'ok')
   const ended = assert.rejects(answer.text())
   await done('service disable payments/site', asTeam)
   await ended
@@ -166,6 +179,23 @@ test('Q4: a disable ends a relayed answer that has no end of its own', async () 
   const { calls } = await accountAt(b.url, support).ask('GET', '/v1/audit/calls?service=payments/site&limit=2')
   assert.deepEqual(
     calls.map(({ outcome }) => outcome),
-    ['forbidden', 'forbidden'],
+    ['forbidden', 'ok'],
   )
+})
+
+test('a name with rules does not lead to another service at the relay, and the command calls through it', async () => {
+  const signer = newSigner()
+  const owner = nativeSigner(parseTeamToken(payments).value.seed)
+  const fields = { name: 'other', developer_proof: developerProofJson(owner, signer.publicKey) }
+  const other = await expose([a.url], new URL(ledger.url).port, { token: payments, signer, fields })
+  atEnd(other.stop)
+  await listed('other')
+  await done('service allow payments/other support', asTeam)
+  await eventually('a call', async () => (await run('call payments/other /mcp -d {}', { token: support })).code === 0)
+  await done('service disable payments/former --no-strict', asAdmin)
+  const developer = new DeveloperClient({ registries: [a.url], signer: owner, token: payments })
+  await developer.bindName({ entityId: other.id, name: 'former' })
+  const { url } = await accountAt(a.url, support).ask('GET', '/v1/relay')
+  const answer = await fetch(`${url}/payments/former/mcp`, { method: 'POST', headers: bearer(support), body: '{}' })
+  assert.match(await answer.text(), /payments\/former has rules, but this name now leads to another service/)
 })

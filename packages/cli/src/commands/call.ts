@@ -88,7 +88,7 @@ export const call = (command: Command) => {
     if (toolCall !== undefined && service?.instances.some(speaksA2a))
       context.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
     const target = await findTarget(context, named, text)
-    if (!options.direct) await refuseIfRuled(context, named)
+    if (!options.direct && !target.isRelayed) await refuseIfRuled(context, named)
     if (toolCall !== undefined && !target.isRelayed)
       context.note(`calling ${target.name} directly at its own address, so no node checks or logs this call`)
     await cancelable(context, options.timeout, async (signal) => {

@@ -39,7 +39,16 @@ interface Facts {
   principal: Principal
   /** Of the agent; empty until one is found. */
   name: string
-  endLine: ((outcome: string) => void) | undefined
+  /** The log of calls has it, here or at a full node. */
+  isLogged: boolean
+  /** Present while its line in the log of calls is open. */
+  onOutcome: ((outcome: string) => void) | undefined
+}
+
+/** A line ends when the answer begins. That of a WebSocket would otherwise hold up the cursor of the log for days. */
+const endLine = (facts: Facts, outcome: string): void => {
+  facts.onOutcome?.(outcome)
+  facts.onOutcome = undefined
 }
 
 type EntryInit = RelayInit & { readonly address: RelayAddress }
@@ -61,32 +70,34 @@ export class Entry {
 
   /** Never rejects. */
   async serve(exchange: Exchange): Promise<void> {
-    const { log } = this.#init
-    const { requestId } = exchange
-    const facts: Facts = { principal: ANONYMOUS, name: '', endLine: undefined }
+    const { config, log } = this.#init
+    const { request, requestId } = exchange
+    const address = addressOf(request, config.http.trustProxy)
+    const facts: Facts = { principal: ANONYMOUS, name: '', isLogged: false, onOutcome: undefined }
     try {
-      const started = await this.#start(exchange, facts)
+      const started = await this.#start(exchange, address, facts)
       if (started.ok || serveMetadata(this.#init, exchange, started)) return
       refuseCaller(this.#init, exchange, beforeSending(started), facts.principal)
+      // It names no service, so the log of calls has no place for it.
+      if (!facts.isLogged)
+        log.info('call refused', { caller: facts.principal.subject, address, outcome: started.code, requestId })
       this.#end(facts, { outcome: started.code, sentBytes: 0, receivedBytes: 0 })
     } catch (error) {
       log.error('relayed call failed', { requestId, error })
-      facts.endLine?.('internal_error')
+      endLine(facts, 'internal_error')
       exchange.fail(mayHaveRun('internal_error', 'internal error; see the node log for this request id'))
     }
   }
 
-  #end({ principal, name, endLine }: Facts, answer: CallResult): void {
-    const { outcome } = answer
-    this.#counts.count(principal, name, answer)
-    endLine?.(outcome !== 'answered' ? outcome : (answer.status ?? 0) < 500 ? 'ok' : 'tool_error')
+  #end(facts: Facts, result: CallResult): void {
+    this.#counts.count(facts.principal, facts.name, result)
+    endLine(facts, result.outcome)
   }
 
   /** Adds to `facts` what it finds out. Resolves with no call if the caller has left. */
-  async #start(exchange: Exchange, facts: Facts): Promise<Result<Call | undefined>> {
+  async #start(exchange: Exchange, address: string, facts: Facts): Promise<Result<Call | undefined>> {
     const { config, address: own, authenticator, mayRead, recorder } = this.#init
     const { request, requestId, isUpgrade } = exchange
-    const address = addressOf(request, config.http.trustProxy)
     const requested = requestedBy(request, own)
     const addressed = requested.ok ? addressedBy(requested.value, own.domain) : requested
     if (!addressed.ok) return addressed
@@ -106,7 +117,8 @@ export class Entry {
     const isEdge = config.node.mode === 'edge'
     const found = await this.#locate(isEdge ? { ...question, entered } : question)
     if (exchange.isClosed) return ok(undefined)
-    if (!isEdge) facts.endLine = logRelayed(recorder, principal, entered, found)
+    if (!isEdge) facts.onOutcome = logRelayed(recorder, principal, entered, found)
+    facts.isLogged = found.called !== undefined
     if (!found.ok) return found
     const destination = found.value
     facts.name = destination.name
@@ -126,7 +138,7 @@ export class Entry {
       {
         agent: destination.id,
         node: destination.node,
-        downstream: downstreamOf(this.#init, exchange, passage),
+        downstream: downstreamOf(this.#init, exchange, passage, facts),
         headers: requestHeaders(request, passage),
         shares: [share.value],
       },
@@ -170,12 +182,16 @@ const framingProblem = ({ request: { headers }, isUpgrade }: Exchange, bytesMax:
   return undefined
 }
 
-const downstreamOf = (init: RelayInit, exchange: Exchange, passage: Passage): Downstream => ({
+const downstreamOf = (init: RelayInit, exchange: Exchange, passage: Passage, facts: Facts): Downstream => ({
   body: exchange.body,
-  respond: (status, head) =>
-    exchange.isUpgrade && head[HEADER.upgrade] !== undefined
-      ? exchange.switchProtocols(responseHeaders(head, passage))
-      : exchange.respond(status, responseHeaders(head, passage)),
+  respond: (status, head) => {
+    const sink =
+      exchange.isUpgrade && head[HEADER.upgrade] !== undefined
+        ? exchange.switchProtocols(responseHeaders(head, passage))
+        : exchange.respond(status, responseHeaders(head, passage))
+    endLine(facts, status < 500 ? 'ok' : 'tool_error')
+    return sink
+  },
   fail: (failure) =>
     refuseCaller(init, exchange, reworded(failure, withLastHeartbeat(failure, passage.destination)), passage.principal),
   onClose: (listener) => exchange.onClose(listener),
