@@ -22,7 +22,7 @@ const NOT_WHOLE = refusal(
 const UNKNOWN_METHOD = refusal(
   'not_approved',
   'the cluster requires approval, and nobody can approve what this method returns',
-  'Only tools, prompts and resources pass while approval is on.',
+  'Only tools, prompts, resources and skills pass while approval is on.',
 )
 
 /** @param tool undefined asks for the use of the service at all. @param teams ids and names of the caller's teams. */
@@ -47,8 +47,10 @@ const FOR_TOOLS: ReadonlySet<string> = new Set([
 
 /** The watcher knows which texts their results have, and takes out those that nobody has approved. */
 const UNDER_APPROVAL: ReadonlySet<string> = new Set([
-  ...['list', 'templates/list', 'read', 'subscribe', 'unsubscribe'].map((step) => `resources/${step}`),
-  ...['prompts/list', 'prompts/get', 'completion/complete', 'tasks/list'],
+  ...['list', 'templates/list', 'read', 'subscribe', 'unsubscribe', 'directory/read'].map(
+    (step) => `resources/${step}`,
+  ),
+  ...['prompts/list', 'prompts/get', 'completion/complete', 'tasks/list', 'skills/list', 'skills/get'],
 ])
 
 /** Returns why an MCP method does not pass. @param permit undefined if no rule concerns the service. */

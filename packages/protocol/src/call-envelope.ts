@@ -9,7 +9,7 @@ import { type Failure, fail } from './result.ts'
 export const ENVELOPE_PATH = '/envelope'
 /** For what the team of an instance asks its watcher (R16). */
 export const OWNER_PATHS = { restart: '/restart', diagnosis: '/diagnosis' } as const
-/** For the definitions that approval has refused in the session of a caller (Q5a). */
+/** For the definitions that no record has: tools that approval has refused in a session (Q5a), and skills (Q5b). */
 export const REFUSED_PATH = '/refused'
 
 type Headers = Readonly<Record<string, string>>

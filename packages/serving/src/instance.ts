@@ -31,7 +31,7 @@ import { NO_SESSION, offline } from './failures.ts'
 import { Accounts } from './logins/accounts.ts'
 import type { ServerLogins } from './logins/server-logins.ts'
 import type { LoginStore } from './logins/store.ts'
-import type { Offer } from './own-address/offered.ts'
+import type { Offer, OfferedTarget } from './own-address/offered.ts'
 import { cleanText } from './own-address/offered.ts'
 import { permitOfAgent } from './own-address/permitted.ts'
 import { OwnDefinitions } from './own-definitions.ts'
@@ -40,6 +40,8 @@ import { Pipeline, pinnedId } from './pipeline.ts'
 import { CalledServer } from './sessions/called-server.ts'
 import type { LocalServer } from './sessions/local-server.ts'
 import { allReleased, atMost, SessionPool } from './sessions/pool.ts'
+import { ANYBODY } from './skills/known-skills.ts'
+import { SkillReader } from './skills/skill-reader.ts'
 import type { ServedTarget, ServerDescription, WatcherCall } from './types.ts'
 
 /** What all instances of a watcher share. */
@@ -88,7 +90,8 @@ const PRIVATE_TOOLS = notRun('forbidden', 'the server marks its tools as private
 
 export class ServedInstance {
   readonly sessions: SessionPool
-  readonly refused: OwnDefinitions = new OwnDefinitions()
+  readonly #refused = new OwnDefinitions()
+  readonly #skills: SkillReader
   readonly #runId = randomUUID()
   readonly #host: ServingHost
   readonly #entry: ServedEntry
@@ -109,6 +112,7 @@ export class ServedInstance {
     this.#pipeline = new Pipeline(sessions, (incoming) => this.#admit(incoming))
     this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, onReaderChange })
     this.#tasks = new AgentTasks(instance, clock)
+    this.#skills = new SkillReader(clock, logins)
   }
 
   /** Gives running calls the time of a drain, and ends all sessions. Later calls open new ones. */
@@ -190,6 +194,15 @@ export class ServedInstance {
     )
   }
 
+  /** Returns the definitions that no record has, for the review of an admin. @param approved as for `SkillReader.report`. */
+  async unregistered(withSkills: boolean, approved: readonly string[] | undefined): Promise<JsonObject> {
+    const offer = this.#offered()
+    const tools = this.#refused.all
+    if (!withSkills || 'code' in offer || offer.callable.resources !== true) return { tools }
+    if (this.#trouble(offer) !== undefined || this.#entry.description().agent !== undefined) return { tools }
+    return { tools, ...(await this.#skills.report(this.#server(false), approved)) }
+  }
+
   #admit({ envelope, signal, write }: Incoming): Admitted | CallFailure {
     const { message, teams, permit: given } = envelope
     const first = this.#offered()
@@ -210,7 +223,9 @@ export class ServedInstance {
     const offer = (): Offer => ({
       ...first,
       permit,
-      refused: first.callable.login && !isAgent ? this.refused : undefined,
+      refused: first.callable.login && !isAgent ? this.#refused : undefined,
+      skills: this.#skills,
+      viewer: access === undefined ? ANYBODY : envelope.caller,
       // An error of the server may quote the caller's credential, as it may the owner's.
       secrets: access ? [...(first.secrets ?? []), ...access.secrets] : first.secrets,
       callable: this.#entry.target().callable ?? first.callable,
@@ -221,15 +236,15 @@ export class ServedInstance {
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */
-  #offered(): Offer | NotRun {
+  #offered(): OfferedTarget | NotRun {
     const target = this.#entry.target()
     if (target.callable === undefined || !this.#entry.isOffered())
       return notRun(NOT_CALLABLE.code, NOT_CALLABLE.message)
     if (this.#entry.readsSecrets()) return READS_SECRETS
-    return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as Offer)
+    return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as OfferedTarget)
   }
 
-  #trouble({ isCallableByDefault }: Offer): string | undefined {
+  #trouble({ isCallableByDefault }: OfferedTarget): string | undefined {
     const trouble = this.#isStopped ? 'the instance is stopping' : this.#entry.trouble()
     if (trouble !== undefined) return trouble
     if (this.#entry.hasPrivateTools() === undefined) return 'its tools have not been read yet'

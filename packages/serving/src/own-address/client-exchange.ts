@@ -26,6 +26,8 @@ import { fingerprintOf } from './permitted.ts'
 import { Reply } from './reply.ts'
 
 const CANCELED = new Error('the client has canceled')
+/** Under approval, their results depend on which resources are files of skills. */
+const MAY_SHOW_SKILL = /^resources\/(?:list|read|directory\/read)$/
 const NEEDS_HANDSHAKE = 'the server needs the handshake of an earlier revision of MCP'
 
 export class ClientExchange implements Exchange {
@@ -95,6 +97,8 @@ export class ClientExchange implements Exchange {
     if (message?.method === 'tools/call' && !this.#isPinned && link.channel.isStateful)
       session.on({ kind: 'call_sent' })
     const isAsking = message !== undefined && isRequest(message)
+    if (envelope.permit?.approved !== undefined && MAY_SHOW_SKILL.test(message?.method ?? ''))
+      await this.#request.offer().skills.readOnce(this.#request.server)
     try {
       await this.#pass(session, link, ending)
     } catch (error) {

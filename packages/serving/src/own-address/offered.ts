@@ -14,6 +14,7 @@ import {
   objectAt,
   objectText,
   RPC_CODE,
+  SKILLS_EXTENSION,
   textAt,
   withStrings,
   withTextAt,
@@ -21,19 +22,25 @@ import {
 import { headerSecrets, hideSecrets } from '@rollcall/upstream'
 import type { OwnDefinitions } from '../own-definitions.ts'
 import { withoutOwnersSecrets } from '../owners-secrets.ts'
+import type { SkillReader } from '../skills/skill-reader.ts'
 import type { ServedTarget } from '../types.ts'
-import { permittedResult, tellsOfServer } from './permitted.ts'
+import { approvedResult } from './approved.ts'
+import { permittedResult } from './permitted.ts'
 
-const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'list']]
+const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'list'], ['extensions', SKILLS_EXTENSION]]
 /** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
 const SECRET_CHARS_MIN = 8
 
+export type OfferedTarget = ServedTarget & { readonly callable: Callable }
+
 /** `permit` is that of the caller, if a rule concerns the service. */
-export type Offer = ServedTarget & {
-  readonly callable: Callable
+export type Offer = OfferedTarget & {
   readonly permit?: Permit | undefined
   /** Present for a service with logins or keys. */
   readonly refused?: OwnDefinitions | undefined
+  readonly skills: SkillReader
+  /** The caller, if the server can tell callers apart, and may thus show each of them other skills. */
+  readonly viewer: string
 }
 
 const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
@@ -76,10 +83,10 @@ export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
 }
 
 /**
- * Returns undefined for a message that the caller must not get. It goes by the form of a result, and not by the request: a caller who
- * uses one id twice can get a list of tools as the answer to a call.
+ * Returns undefined for a message that the caller must not get. It goes by the form of a result, and not only by the request: a caller
+ * who uses one id twice can get a list of tools as the answer to a call.
  */
-export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefined => {
+export const toClient = (message: McpMessage, asked: McpMessage | undefined, offer: Offer): McpMessage | undefined => {
   const { method, value, text } = message
   const [resources, { tools }, { permit }] = [hasResources(offer), offer.callable, offer]
   if (method !== undefined)
@@ -87,11 +94,13 @@ export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefi
   if (errorIn(message) !== undefined)
     return changed(message, 'error', (error) => withStrings(error, (one) => cleanText(one, offer)))
   const result = objectAt(value, 'result')
-  const isPlain = result.content !== undefined || (result.tools ?? result.capabilities) === undefined
-  if (permit === undefined ? isPlain : !tellsOfServer(result)) return message
+  const approved = permit?.approved && approvedResult(result, asked, offer, permit)
+  if (approved?.kind === 'refused') return mcpMessage(errorTo(message, RPC_CODE.invalidParams, approved.why))
+  const isPlain = (result.tools ?? result.capabilities) === undefined || (!permit && result.content !== undefined)
+  if (approved === undefined ? isPlain : approved.kind === 'unchanged') return message
   let shown = textAt(text, 'result') ?? ''
-  if (permit !== undefined)
-    shown = permittedResult({ text: shown, value: result }, permit, offer.secrets, offer.refused)
+  if (approved?.kind === 'rewritten') shown = JSON.stringify(approved.result)
+  else if (permit !== undefined) shown = permittedResult({ text: shown, value: result }, offer, permit)
   if (!resources && result.capabilities !== undefined)
     for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)
   if (tools !== undefined && Array.isArray(result.tools)) {
@@ -103,7 +112,9 @@ export const toClient = (message: McpMessage, offer: Offer): McpMessage | undefi
   }
   // As in the registry: a local server may repeat its arguments in a description.
   const { secrets = [] } = offer
-  if (secrets.length > 0) shown = withStrings(shown, (one, name) => (name === 'name' ? one : hideSecrets(one, secrets)))
+  // The file of a skill must still match its digest.
+  if (secrets.length > 0 && result.contents === undefined)
+    shown = withStrings(shown, (one, name) => (name === 'name' ? one : hideSecrets(one, secrets)))
   return changed(message, 'result', () => shown)
 }
 
@@ -114,7 +125,7 @@ const changed = (message: McpMessage, member: string, change: (text: string) => 
 }
 
 /** An error may quote the request of the watcher, with the owner's login. */
-export const cleanText = (text: string, offer: Offer): string =>
+export const cleanText = (text: string, offer: ServedTarget): string =>
   hideSecrets(
     withoutOwnersSecrets(text, offer),
     headerSecrets(offer.headers).filter(({ length }) => length >= SECRET_CHARS_MIN),

@@ -68,7 +68,7 @@ export class Reply implements Receiver {
   onPart({ message: sent, rest }: Part): Promise<void> | undefined {
     if (this.isOver) return undefined
     const asked = this.#asked
-    const message = sent && toClient(sent, this.#offer())
+    const message = sent && toClient(sent, asked, this.#offer())
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal && asked.method !== 'tools/call') this.response = sent
     if (this.#head !== undefined && this.#state === 'streaming') {

@@ -11,6 +11,8 @@ export interface Opening {
 
 export interface LocalServer {
   readonly needsHandshake: boolean
+  /** Whether a process that the watcher has greeted announced skills. */
+  readonly hasSkills: boolean
   /** Has its tools read from a new process. Returns the cause if that fails. @param drained the end of the present sessions. */
   restart(drained: Promise<unknown>, readAgain: () => void): Promise<string | undefined>
   /**

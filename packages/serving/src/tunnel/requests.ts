@@ -17,6 +17,7 @@ import {
   REFUSED_PATH,
   type Result,
   splitEnvelope,
+  textsIn,
 } from '@rollcall/protocol'
 import type { Incoming } from '../exchange.ts'
 import { NO_SESSION, offline } from '../failures.ts'
@@ -54,7 +55,11 @@ const CONTROLS = new Map<string | undefined, Control>([
     OWNER_PATHS.diagnosis,
     (instance, { caller, redirectUri }) => instance.diagnose(String(caller), String(redirectUri)),
   ],
-  [REFUSED_PATH, async ({ refused }) => ok({ tools: refused.all })],
+  [
+    REFUSED_PATH,
+    async (instance, { skills, approved }) =>
+      ok(await instance.unregistered(skills === true, approved === undefined ? undefined : textsIn(approved))),
+  ],
 ])
 
 /** @throws Error for an invalid request. */

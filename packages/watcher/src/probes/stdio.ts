@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
 import { basename } from 'node:path'
 import { backoffCeilingMs, EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import type { Json, McpMessage } from '@rollcall/protocol'
+import { announcesSkills, type Json, type McpMessage } from '@rollcall/protocol'
 import { atMost, type LocalServer, type Opening } from '@rollcall/serving'
 import type { Listed } from '@rollcall/upstream'
 import {
@@ -88,6 +88,7 @@ export class StdioServer implements Probe, LocalServer {
   #callers = 0
   /** Whether it speaks the revision without a handshake, and whether only that. Undefined until it has been asked. */
   #stateless: 'no' | 'too' | 'only' | undefined
+  #hasSkills = false
   #lateStarts = 0
   #earlyExits = 0
   #notBeforeMs = 0
@@ -105,6 +106,10 @@ export class StdioServer implements Probe, LocalServer {
 
   get needsHandshake(): boolean {
     return this.#stateless === 'no'
+  }
+
+  get hasSkills(): boolean {
+    return this.#hasSkills
   }
 
   get #startMs(): number {
@@ -312,6 +317,7 @@ export class StdioServer implements Probe, LocalServer {
         if (first === 'initialize' || options.signal.aborted) throw error
         return open(error instanceof GreetedTwice ? 'discover' : 'initialize')
       })
+      this.#hasSkills ||= announcesSkills(session.greeting.capabilities)
       if (session.greeting.isStateless) this.#stateless = prefersStateless ? (this.#stateless ?? 'too') : 'only'
       else if (first !== 'initialize') this.#stateless = 'no'
       return session
