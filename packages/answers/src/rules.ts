@@ -73,14 +73,16 @@ export const UnroutedSchema = Type.Object({
 export type UnroutedJson = Static<typeof UnroutedSchema>
 
 const DefinitionSchema = Type.Object({
-  kind: kinds(['tool', 'instructions', 'summary', 'tags']),
-  name: Type.Optional(Type.String({ description: 'Of a tool.' })),
+  kind: kinds(['tool', 'instructions', 'summary', 'tags', 'skill']),
+  name: Type.Optional(Type.String({ description: 'Of a tool, or the URI of a skill.' })),
   fingerprint: Type.String(),
   /** `added` also if this node lacks the approved definition. */
   change: ToolChangeSchema.properties.change,
   fields: ToolChangeSchema.properties.fields,
   warnings: Type.Optional(
-    Type.Array(Type.String(), { description: 'The tool resembles a disabled one, or its name imitates another.' }),
+    Type.Array(Type.String(), {
+      description: 'A tool resembles a disabled one, a name imitates another, or a file of a skill is not shown.',
+    }),
   ),
 })
 export type DefinitionJson = Static<typeof DefinitionSchema>
@@ -109,6 +111,7 @@ export const ApprovedSchema = Type.Object({
   was_required: Type.Boolean(),
   services: Type.Integer({ description: 'Those whose definitions were approved as they run now.' }),
   tools: Type.Integer(),
+  skills: Type.Optional(Type.Integer({ description: 'Absent if there are none.' })),
 })
 export type ApprovedJson = Static<typeof ApprovedSchema> & RuleOutcomeJson
 

@@ -3,12 +3,14 @@
 import { changerDenial, needsApproval } from '@rollcall/access'
 import { ApprovalSchema, ApprovedSchema, RuleOutcomeSchema } from '@rollcall/answers'
 import type { RulePlan } from '@rollcall/core'
-import { type Field, inBody, invalidField, mapResult } from '@rollcall/http'
+import { type Field, inBody, invalidField, mapResult, warn } from '@rollcall/http'
 import { changeRules, type Route, route } from '@rollcall/module'
 import { endRule, ok, type Result, setRule } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { deedsOfApproval } from '../approval/approval-deeds.ts'
 import type { Approvals, Waiting } from '../approval/approvals.ts'
+import { definitionsIn, earlierOf } from '../approval/earlier.ts'
+import { NOTHING_REPORTED, unlistedWarnings } from '../approval/reported.ts'
 import { reviewRoute, SERVICE } from './review.ts'
 import { CHANGES_RULES, refuseChange, texts } from './rules.ts'
 
@@ -46,16 +48,19 @@ export const approvalRoutes = (approvals: Approvals): readonly Route[] => [
       const found = changerDenial(registry, call.request.principal) ?? registry.catalog.find(call.body.service)
       if (!found.ok) return refuseChange(call, found)
       const service = found.value
-      const refused = await approvals.refusedIn(call.request.principal, service)
+      const { principal } = call.request
+      const reported = needsApproval(registry) ? await approvals.reported(principal, service, false) : NOTHING_REPORTED
+      const earlier = (await earlierOf(registry, service)).flatMap(definitionsIn)
       let approved: readonly Waiting[] = []
       const outcome = await changeRules(call, () => {
-        approved = approvals.waitingIn(service, refused).filter(({ fingerprint }) => seen.has(fingerprint))
-        return ok({ drafts: approvals.approve(service, approved, refused), deeds: deedsOfApproval(service, approved) })
+        approved = approvals.waitingIn(service, reported).filter(({ fingerprint }) => seen.has(fingerprint))
+        const drafts = approvals.approve(service, approved, reported, earlier)
+        return ok({ drafts, deeds: deedsOfApproval(service, approved) })
       })
       return mapResult(outcome, (done) => ({
         ...done,
         approved: approved.length,
-        waiting: approvals.waitingIn(service, refused).length,
+        waiting: approvals.waitingIn(service, reported).length,
       }))
     },
   }),
@@ -78,6 +83,9 @@ export const approvalRoutes = (approvals: Approvals): readonly Route[] => [
       const [{ registry }, { required }] = [call.context, call.body]
       const counts = { was_required: needsApproval(registry), services: 0, tools: 0 }
       const deed = { action: required ? 'require_approval' : 'end_approval', subject: 'approval' }
+      const { principal } = call.request
+      const turnsOn = required && !counts.was_required && changerDenial(registry, principal) === undefined
+      const reported = turnsOn ? await approvals.reported(principal, undefined, true) : NOTHING_REPORTED
       const plan = (): Result<RulePlan> => {
         // A second `on` must not approve what waits.
         if (needsApproval(registry) || !required)
@@ -85,15 +93,16 @@ export const approvalRoutes = (approvals: Approvals): readonly Route[] => [
             drafts: needsApproval(registry) ? [(required ? setRule : endRule)({ kind: 'approval' })] : [],
             deeds: [deed],
           })
-        return mapResult(approvals.require(), ({ drafts, deeds, ...approved }) => {
-          Object.assign(counts, approved)
+        return mapResult(approvals.require(reported), ({ drafts, deeds, skills, ...approved }) => {
+          Object.assign(counts, approved, skills > 0 && { skills })
           return {
             drafts,
             deeds: [{ ...deed, detail: `${counts.tools} tools of ${counts.services} services` }, ...deeds],
           }
         })
       }
-      const outcome = await changeRules(call, () => changerDenial(registry, call.request.principal) ?? plan())
+      const outcome = await changeRules(call, () => changerDenial(registry, principal) ?? plan())
+      if (outcome.ok) warn(call.reply, unlistedWarnings(registry, reported))
       return mapResult(outcome, (done) => ({ ...done, ...counts }))
     },
   }),

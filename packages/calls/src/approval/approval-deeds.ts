@@ -7,13 +7,12 @@ import type { Waiting } from './approvals.ts'
 const versionOf = ({ entity }: Waiting): string =>
   (toolsHashOf(entity.record.profile) ?? NO_TOOLS).slice(0, APPROVED_HASH_CHARS)
 
-/** A version has no summary and no tags, so the record quotes them. */
-const nameOf = ({ kind, name, entity, own, fingerprint }: Waiting): string =>
-  own
-    ? `${name} (as a caller sees it: ${fingerprint.slice(0, APPROVED_HASH_CHARS)})`
-    : kind === 'summary' || kind === 'tags'
-      ? `${kind} ${JSON.stringify(textsOf(entity)[kind])}`
-      : name || kind
+/** A version has no summary and no tags, so the record quotes them. It has no skills either. */
+const nameOf = ({ kind, name, entity, own, fingerprint }: Waiting): string => {
+  if (kind === 'skill') return `${name} (${fingerprint})`
+  if (own) return `${name} (as a caller sees it: ${fingerprint.slice(0, APPROVED_HASH_CHARS)})`
+  return kind === 'summary' || kind === 'tags' ? `${kind} ${JSON.stringify(textsOf(entity)[kind])}` : name || kind
+}
 
 export const deedsOfApproval = (
   { id, developerId, name }: CatalogService,

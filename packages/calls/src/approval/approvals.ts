@@ -2,7 +2,6 @@
 import {
   type Definition,
   definitionsOf,
-  fingerprintsOf,
   isOfOtherWatcher,
   needsApproval,
   ofKind,
@@ -11,7 +10,6 @@ import {
   titleOfScope,
 } from '@rollcall/access'
 import {
-  allows,
   type CatalogService,
   type EntityView,
   isRouted,
@@ -25,11 +23,7 @@ import {
   compareText,
   type EntityId,
   endRule,
-  isJsonObject,
-  isTool,
-  meaningOfTool,
   ok,
-  REFUSED_PATH,
   type Result,
   type RuleDraft,
   type RuleScope,
@@ -37,16 +31,19 @@ import {
   setRule,
   type Tool,
 } from '@rollcall/protocol'
-import { asksForLogin } from '../logins/links.ts'
 import type { OfferedServices } from '../offered-services.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 import { deedsOfApproval } from './approval-deeds.ts'
+import { keptApprovals } from './kept.ts'
+import { askWatchers, NOTHING_REPORTED, type Reported, type ReportedSkill } from './reported.ts'
 
-export interface Waiting extends Definition {
+export interface Waiting extends Omit<Definition, 'kind'> {
+  readonly kind: Definition['kind'] | 'skill'
   /** An instance that has it. */
   readonly entity: EntityView
   /** Present if only the session of a caller has it, and not the registry. */
   readonly own?: Tool
+  readonly skill?: ReportedSkill
 }
 
 export interface WaitingService {
@@ -54,7 +51,7 @@ export interface WaitingService {
   readonly waiting: readonly Waiting[]
 }
 
-const ASK_MS = 3_000
+type Counts = Readonly<Record<'services' | 'tools' | 'skills', number>>
 
 export class Approvals {
   readonly #registry: Registry
@@ -68,42 +65,33 @@ export class Approvals {
   }
 
   /** A copy at a watcher that gets no calls is shown to no model, so it asks for nothing. */
-  waitingIn(service: CatalogService, refused: readonly Waiting[] = []): readonly Waiting[] {
+  waitingIn(service: CatalogService, { definitions }: Reported = NOTHING_REPORTED): readonly Waiting[] {
     const policy = policyOf(this.#registry, scopeOf(this.#registry, service))
     const known = new Set(this.#approvedIn(service))
     return this.#registry.catalog
       .entities(service.id)
       .filter((entity) => isRouted(entity) && !isOfOtherWatcher(this.#registry, policy, entity))
       .flatMap((entity) =>
-        [...definitionsOf(entity), ...refused.filter((one) => one.entity.id === entity.id)].flatMap((one) =>
+        [...definitionsOf(entity), ...definitions.filter((one) => one.entity.id === entity.id)].flatMap((one) =>
           known.size < known.add(one.fingerprint).size ? { ...one, entity } : [],
         ),
       )
   }
 
-  /** Asks the watchers of one service, or of all, what they have refused in sessions (Q5a). It can name people, so only admins get it. */
-  async refusedIn(caller: Principal, only?: CatalogService): Promise<readonly Waiting[]> {
-    if (!needsApproval(this.#registry) || !allows(caller, 'admin')) return []
-    const ask = async (entity: EntityView): Promise<readonly Waiting[]> => {
-      const told = await this.#dispatcher.askWatcher(entity, REFUSED_PATH, { caller: caller.subject }, ASK_MS)
-      const tools = told.ok ? [told.value.tools].flat().filter(isJsonObject).filter(isTool) : []
-      const { catalog } = this.#registry
-      const instances = catalog.entities(catalog.of(entity.id)?.id as ServiceId)
-      // Under approval, a node passes on no call of a name that the registry lacks.
-      return tools
-        .filter(({ name }) => instances.some((one) => fingerprintsOf(one).has(name)))
-        .map((own) => ({ kind: 'tool', name: own.name, fingerprint: meaningOfTool(own), entity, own }))
-    }
+  /**
+   * Asks the watchers of one service, or of all, for the definitions that no record has.
+   * @param withTexts also gets the files of skills. A watcher keeps those, so that it can show a difference later.
+   */
+  reported(caller: Principal, only: CatalogService | undefined, withTexts: boolean): Promise<Reported> {
     const entities = only ? this.#registry.catalog.entities(only.id) : this.#offers.all().flatMap((one) => one.entities)
-    const asked = entities.filter((one) => isRouted(one) && asksForLogin(one))
-    return (await Promise.all(asked.map(ask))).flat()
+    return askWatchers({ registry: this.#registry, dispatcher: this.#dispatcher, caller, withTexts }, entities)
   }
 
   /** Sorted by name. Fails while the search index is incomplete. */
-  waiting(refused: readonly Waiting[] = []): Result<readonly WaitingService[]> {
+  waiting(reported: Reported = NOTHING_REPORTED): Result<readonly WaitingService[]> {
     const services = needsApproval(this.#registry) ? this.#running() : ok([])
     if (!services.ok) return services
-    const all = services.value.map((service) => ({ service, waiting: this.waitingIn(service, refused) }))
+    const all = services.value.map((service) => ({ service, waiting: this.waitingIn(service, reported) }))
     const some = all.filter(({ waiting }) => waiting.length > 0)
     return ok(some.sort((one, other) => compareText(titleOf(one.service), titleOf(other.service))))
   }
@@ -115,28 +103,40 @@ export class Approvals {
     return all.ok ? all.value.map(({ service, waiting }) => ({ service, names: names(waiting) })) : 'unknown'
   }
 
-  /** Returns the changes that approve these definitions, and that drop the approvals of services which are gone. */
-  approve(service: CatalogService, definitions: readonly Waiting[], refused: readonly Waiting[]): readonly RuleDraft[] {
-    return definitions.length === 0 ? [] : this.#withLeftOver([this.#draft(service, definitions, refused)])
+  /**
+   * Returns the changes that approve these definitions, and that drop the approvals of services which are gone.
+   * @param earlier the definitions that the service has had, the latest first.
+   */
+  approve(
+    service: CatalogService,
+    added: readonly Waiting[],
+    reported: Reported,
+    earlier: readonly Definition[],
+  ): readonly RuleDraft[] {
+    return added.length === 0 ? [] : this.#withLeftOver([this.#draft(service, added, reported, earlier)])
   }
 
   /** Returns the changes that approve all that runs, and then require approval. */
-  require(): Result<RulePlan & { readonly services: number; readonly tools: number }> {
+  require({ definitions, unlisted }: Reported): Result<RulePlan & Counts> {
     const services = this.#running()
     if (!services.ok) return services
-    const drafts = services.value.flatMap((service) => {
-      const waiting = this.waitingIn(service)
-      return waiting.length === 0 ? [] : this.#draft(service, waiting)
-    })
+    // The rest was seen at some earlier time, so it may no longer run.
+    const skills = definitions.filter(({ kind, entity }) => kind === 'skill' && !unlisted.has(entity.id))
+    const reported = { definitions: skills, unlisted }
+    const all = services.value.map((service) => ({ service, waiting: this.waitingIn(service, reported) }))
+    const some = all.filter(({ waiting }) => waiting.length > 0)
+    const drafts = some.map(({ service, waiting }) => this.#draft(service, waiting, reported, []))
+    const { catalog } = this.#registry
     const toolsIn = ({ id }: CatalogService): number => {
-      const running = this.#registry.catalog.entities(id).filter(isRouted).flatMap(definitionsOf)
+      const running = catalog.entities(id).filter(isRouted).flatMap(definitionsOf)
       return new Set(running.flatMap(({ kind, name }) => (kind === 'tool' ? name : []))).size
     }
     return ok({
       drafts: [...this.#withLeftOver(drafts), setRule({ kind: 'approval' })],
-      deeds: services.value.flatMap((service) => deedsOfApproval(service, this.waitingIn(service))),
+      deeds: some.flatMap(({ service, waiting }) => deedsOfApproval(service, waiting)),
       services: services.value.length,
       tools: services.value.reduce((count, service) => count + toolsIn(service), 0),
+      skills: new Set(skills.map(({ entity, name }) => `${catalog.of(entity.id)?.id} ${name}`)).size,
     })
   }
 
@@ -144,25 +144,30 @@ export class Approvals {
     return this.#registry.rules.get({ kind: 'approved', ...scopeOf(this.#registry, service) })?.fingerprints ?? []
   }
 
-  /**
-   * Keeps an earlier approval while an instance that runs has that definition, as during a rollout. Each stopped `rollcall run`
-   * leaves an instance, so of those only the one that ran last counts.
-   */
-  #draft(service: CatalogService, added: readonly Waiting[], refused: readonly Waiting[] = []): RuleDraft {
+  /** Each stopped `rollcall run` leaves an instance, so of those only the one that ran last keeps its approvals. */
+  #draft(
+    service: CatalogService,
+    added: readonly Waiting[],
+    reported: Reported,
+    earlier: readonly Definition[],
+  ): RuleDraft {
     const scope = scopeOf(this.#registry, service)
     const ids = new Set([service, ...this.#servicesIn(scope)].map(({ id }) => id))
     const all = [...ids].flatMap((id) => this.#registry.catalog.entities(id))
+    const running = all.filter(isRouted)
     const [last] = all.filter((one) => !isRouted(one)).sort((a, b) => (b.lastBeatMs ?? 0) - (a.lastBeatMs ?? 0))
-    const present = new Set(
-      [...all.filter(isRouted), ...(last ? [last] : [])].flatMap(definitionsOf).map(fingerprintIn),
-    )
-    for (const { fingerprint } of refused) present.add(fingerprint)
-    // Approving what one caller sees must not drop what was approved for other callers.
-    const keepsAll = added.every(({ own }) => own !== undefined)
-    const fingerprints = [
-      ...this.#approvedIn(service).filter((one) => keepsAll || present.has(one)),
-      ...added.map(fingerprintIn),
-    ]
+    const kept = keptApprovals({
+      approved: this.#approvedIn(service),
+      added,
+      running: [
+        ...running.flatMap(definitionsOf),
+        ...reported.definitions.filter(({ entity }) => running.some(({ id }) => id === entity.id)),
+      ],
+      stopped: last ? definitionsOf(last) : [],
+      earlier,
+      hasAllSkills: !running.some(({ id }) => reported.unlisted.has(id)),
+    })
+    const fingerprints = [...kept, ...added.map(({ fingerprint }) => fingerprint)]
     return setRule({ kind: 'approved', ...scope, fingerprints, serviceId: service.id })
   }
 
@@ -192,5 +197,3 @@ export class Approvals {
     return ok([...new Map(services.map((service) => [service.id, service])).values()])
   }
 }
-
-const fingerprintIn = ({ fingerprint }: Definition): string => fingerprint

@@ -25,7 +25,8 @@ export const serviceApproval = (command: Command) => {
       `turned approval ${state}`,
       adminClient(context, token).requireApproval(state === 'on', token),
     )
-    const approved = `approved ${counted(answer.tools, 'tool')} of ${counted(answer.services, 'service')}, as they run now`
+    const skills = answer.skills ? ` and ${counted(answer.skills, 'skill')}` : ''
+    const approved = `approved ${counted(answer.tools, 'tool')}${skills} of ${counted(answer.services, 'service')}, as they run now`
     const line =
       state === 'off'
         ? 'approval is off'

@@ -18,10 +18,11 @@ const TURN_OFF = {
   yes: 'Turn it off',
 }
 
-const doneText = (required: boolean, { was_required: wasRequired, tools, services }: ApprovedJson): string => {
+const doneText = (required: boolean, { was_required: wasRequired, tools, skills, services }: ApprovedJson): string => {
   if (!required) return 'Turned off.'
   if (wasRequired) return 'It was on already.'
-  return `Approved ${plural(tools, 'tool')} of ${plural(services, 'service')}, as they run now.`
+  const andSkills = skills ? ` and ${plural(skills, 'skill')}` : ''
+  return `Approved ${plural(tools, 'tool')}${andSkills} of ${plural(services, 'service')}, as they run now.`
 }
 
 export const ApprovalSwitch = ({ isOn, onChanged }: { isOn: boolean; onChanged: () => void }): JSX.Element => {

@@ -61,6 +61,7 @@ export const byHand = (env, send, seen = []) => {
   }
   if (env.TELLS_ENV) tools.env = () => text(JSON.stringify(env))
   if (env.LATE_MS) setTimeout(tools.load_stock_tools, Number(env.LATE_MS)).unref()
+  const extensions = env.SKILL && { 'io.modelcontextprotocol/skills': {} }
   const results = {
     initialize: (params) => {
       capabilities = params.capabilities
@@ -68,7 +69,7 @@ export const byHand = (env, send, seen = []) => {
         protocolVersion: '2025-11-25',
         serverInfo: { name: 'by-hand', version: '1' },
         instructions: env.INSTRUCTIONS ?? 'Select first.',
-        capabilities: { tools: { listChanged: env.LATE_MS && true }, resources: {}, prompts: {} },
+        capabilities: { tools: { listChanged: env.LATE_MS && true }, resources: {}, prompts: {}, extensions },
       })
     },
     ...(!env.IGNORES_OTHERS && { ping: () => '{}' }),
@@ -79,6 +80,7 @@ export const byHand = (env, send, seen = []) => {
       }),
     'tools/call': (params, line) => tools[params.name](params.arguments, line),
     'resources/read': ({ uri }) => JSON.stringify({ contents: [{ uri, text: 'high water' }] }),
+    ...(env.SKILL && { 'skills/list': () => `{"skills":[${env.SKILL}]}` }),
     'tasks/list': () => '{"tasks":[]}',
     'acme/status': () => '{"fine":true}',
   }

@@ -18,6 +18,8 @@ export const startLedger = async () => {
       toolOf('get_balance', 'Returns the balance of an account.', { annotations: { readOnlyHint: true } }),
       toolOf('delete_account', 'Deletes an account for good.', { annotations: { destructiveHint: true } }),
     ],
+    /** Further results, or other ones, by method. */
+    results: {},
     ran: [],
     /** Of all messages. That of a response is undefined. */
     methods: [],
@@ -55,7 +57,9 @@ export const startLedger = async () => {
     const { id, method, params } = JSON.parse(body || '{}')
     if (body) state.methods.push(method)
     if (id === undefined || method === undefined) return response.writeHead(202).end()
-    const result = (await results[method]?.(params, request.headers, body)) ?? (method === 'ping' ? {} : undefined)
+    const result =
+      (await (state.results[method] ?? results[method])?.(params, request.headers, body)) ??
+      (method === 'ping' ? {} : undefined)
     const error = result === undefined ? { code: -32601, message: 'Method not found' } : undefined
     response.writeHead(200, { 'content-type': 'application/json', 'mcp-session-id': session })
     response.end(JSON.stringify({ jsonrpc: '2.0', id, result, error }))
