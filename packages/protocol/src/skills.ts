@@ -18,7 +18,7 @@ export interface SkillFile extends JsonObject {
 }
 
 export interface Skill extends JsonObject {
-  /** That of its SKILL.md. */
+  /** That of its main file. */
   readonly uri: string
   readonly frontmatter: JsonObject
   /** Sorted by URI. */

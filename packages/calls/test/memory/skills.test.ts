@@ -160,7 +160,7 @@ test('Q5b: no text that is planted in any place of an answer passes', async (t) 
   const frontmatter = { name: 'new', description: plant('front matter') }
   const fresh = skillOf(
     'books://skills/new',
-    { 'SKILL.md': plant('new skill'), 'a.md': plant('new file') },
+    { 'SKILL.md': plant('new skill'), 'a.txt': plant('new file') },
     { frontmatter },
   )
   const dynamic = { uri: 'books://skills/live/SKILL.md', frontmatter, resources: 'dynamic' }
@@ -223,10 +223,10 @@ test('Q5b: no text that is planted in any place of an answer passes', async (t) 
   const uris = [
     ...Object.keys(contents),
     ...fresh.resources.map(({ uri }) => uri),
-    ...['live/a.md', 'closing/added.md', 'x/../new/a.md', '%6Eew/a.md', 'NEW/a.md?x'].map(
+    ...['live/a.txt', 'closing/added.md', 'x/../new/a.txt', '%6Eew/a.txt', 'NEW/a.txt?x'].map(
       (path) => `books://skills/${path}`,
     ),
-    ...['skill://unknown/a.md', 'books://unknown/SKILL.md'],
+    ...['skill://unknown/a.txt', 'books://unknown/SKILL.md'],
   ]
   for (const [method, params] of [
     ...Object.keys(results).flatMap((method) => (/list$|directory/.test(method) ? [[method, {}]] : [])),

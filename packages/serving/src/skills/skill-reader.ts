@@ -114,8 +114,10 @@ export class SkillReader {
     const running = new Set(this.known.versions().current.flatMap(({ resources }) => resources))
     for (const file of this.#filesToShow(approved).filter((one) => running.has(one))) {
       if (this.#texts.has(file.digest)) continue
-      const read = await ask('resources/read', { uri: file.uri }).catch(() => undefined)
-      const items = [read?.contents].flat().map((item) => bytesIn(objectAt(item)))
+      const [read] = await Promise.allSettled([ask('resources/read', { uri: file.uri })])
+      // The review warns of a file that it cannot show.
+      if (read.status === 'rejected') continue
+      const items = [read.value?.contents].flat().map((item) => bytesIn(objectAt(item)))
       const bytes = items.find((one) => one.length === file.size && digestOf(one) === file.digest)
       if (bytes === undefined) continue
       const text = bytes.toString()
