@@ -74,8 +74,8 @@ test('the runbooks explain every kind of warning', () => {
   for (const kind of Object.keys(WARNING_KINDS)) assert.ok(page.includes(`| \`${kind}\` `), kind)
 })
 
-test('docs/client.md and docs/operating.md name every program of docs/examples', () => {
-  const pages = read('docs/client.md') + read('docs/operating.md')
+test('the manual names every program of docs/examples', () => {
+  const pages = read('docs/client.md') + read('docs/operating.md') + read('docs/rules.md')
   const programs = listRepo((path) => /^docs\/examples\/.*\.(?:ts|py|go)$/.test(path))
   assert.ok(programs.length > 0)
   for (const path of programs) assert.ok(pages.includes(path.replace('docs/', '')), path)

@@ -7,6 +7,7 @@ import { accountAt } from '../nodes/support/guarded.ts'
 import { startLedger, toolOf } from '../nodes/support/ledger.ts'
 import { plainClient } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
+import { clock } from './support/time.ts'
 
 const { cluster, a, b, payments, support, listed, callable, watch, atEnd } = await company()
 const edge = await cluster.start('edge', ['node.mode=edge', 'access.read=token'])
@@ -165,7 +166,7 @@ test('Q9: a refusal has its reason, and the log has each verdict with its time',
 })
 
 const NONSENSE = {
-  'is too slow': () => new Promise((resolve) => setTimeout(resolve, 6_000, ALLOW())),
+  'is too slow': () => new Promise((resolve) => clock.schedule(6_000, () => resolve(ALLOW()))),
   'answers with an error of the protocol': () => undefined,
   'reports an error beside a yes': () => ({ ...ALLOW(), isError: true }),
   'answers nothing': () => ({ content: [] }),
