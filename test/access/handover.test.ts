@@ -43,7 +43,7 @@ const stateAfterStart = async (...settings) => {
   const [asReader, asAdmin] = [await statusAt(a, '/v1/services', reader), await statusAt(a, '/v1/services', admin)]
   const hasOldKey = (await machines.run('team list', { key: before })).code === 0
   assert.deepEqual(
-    [asReader, asAdmin, [...a.node.registry.rules.all()].filter(({ kind }) => kind === 'disable').length],
+    [asReader, asAdmin, a.node.registry.cluster.control().value.rules.filter(({ kind }) => kind === 'disable').length],
     [200, hasOldKey ? 200 : 401, 1],
   )
   await a.stop()
