@@ -138,10 +138,10 @@ for (const [release, format] of [
     const mark = format < 3 ? 1 : format
     assert.ok(readFileSync(join(folder, 'new.backup'), 'latin1').startsWith(`rollcall backup ${mark}\n`))
     await migrate(location)
-    if (format < 6) assert.deepEqual(await rowsOf(`${location}.format-${format}`), rows)
+    assert.deepEqual(await rowsOf(`${location}.format-${format}`), rows)
     const meta = await rowsOf(location, 'meta')
-    assert.deepEqual(meta.get('meta schema_version'), utf8('6'))
-    assert.deepEqual(meta.get('meta migrated_from'), format < 6 ? utf8(String(format)) : undefined)
+    assert.deepEqual(meta.get('meta schema_version'), utf8('7'))
+    assert.deepEqual(meta.get('meta migrated_from'), utf8(String(format)))
     for (const name of ['with-key', 'without-key', 'new']) {
       const { hasKey } = await restoreBackup(join(folder, `${name}.backup`), join(folder, name), { replace: false })
       assert.equal(hasKey, name !== 'without-key')
@@ -156,7 +156,7 @@ test('C4: a store that 0.2.0 converted from format 1 is still known as one of th
   await writeRows(location, [[['meta', utf8('migrated_from'), utf8('1')]]])
   await migrate(location)
   const meta = await rowsOf(location, 'meta')
-  assert.deepEqual([meta.get('meta migrated_from'), meta.get('meta schema_version')], [utf8('1'), utf8('6')])
+  assert.deepEqual([meta.get('meta migrated_from'), meta.get('meta schema_version')], [utf8('1'), utf8('7')])
 })
 
 for (const release of ['6e4ca93', 'b0feae96']) {

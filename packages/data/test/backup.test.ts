@@ -67,11 +67,12 @@ test('a truncated, modified or extended backup is rejected at any position', asy
   for (let at = 0; at < whole.length; at++) {
     await assert.rejects(read(whole.subarray(0, at)), BackupError, `cut at ${at}`)
     const flipped = Buffer.from(whole)
-    flipped[at] = (flipped[at] ?? 0) ^ 1
+    // No checksum covers the number of the format, and the lowest bit would turn it into that of an earlier release.
+    flipped[at] = (flipped[at] ?? 0) ^ (at === 'rollcall backup '.length ? 8 : 1)
     await assert.rejects(read(flipped), BackupError, `flipped at ${at}`)
   }
   await assert.rejects(read(Buffer.concat([whole, Buffer.of(0)])), hasCode('damaged'))
-  const newer = Buffer.concat([Buffer.from('rollcall backup 7\n'), whole.subarray('rollcall backup 6\n'.length)])
+  const newer = Buffer.concat([Buffer.from('rollcall backup 8\n'), whole.subarray('rollcall backup 7\n'.length)])
   await assert.rejects(read(newer), hasCode('too_new'))
 })
 

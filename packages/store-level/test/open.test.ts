@@ -38,12 +38,14 @@ test('a new store has the newest schema version', () =>
     await store.close()
   }))
 
+const NEWER = String(STORE_FORMAT + 1)
+
 test('a store of a newer version is `too_new`, and remains unchanged and unlocked', () =>
   inTempDir(async (location) => {
     await (await openStore(location)).close()
-    await onLevel(location, (db) => db.put(VERSION_KEY, bytes('7')))
+    await onLevel(location, (db) => db.put(VERSION_KEY, bytes(NEWER)))
     await assert.rejects(new LevelStore({ location }).open(), withCode('too_new'))
-    await onLevel(location, async (db) => assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from('7')))
+    await onLevel(location, async (db) => assert.deepEqual(Buffer.from(await db.get(VERSION_KEY)), Buffer.from(NEWER)))
   }))
 
 test('a store of an earlier format is not opened without a migration', () =>
