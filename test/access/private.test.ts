@@ -179,7 +179,8 @@ test('P1: no route shows an entity to a stranger, and the same requests show it 
       for (const asking of strangers)
         for (const { status, text } of await walk(node, route, asking)) {
           assert.doesNotMatch(text, secret, `${route.endpoint} ${JSON.stringify(asking)}`)
-          assert.ok(route.access === 'public' || status >= 400, `${route.endpoint} answered ${status}`)
+          const isAboutItself = route.id === 'getOwnToken' && asking.token === tokens.register
+          assert.ok(route.access === 'public' || isAboutItself || status >= 400, `${route.endpoint} answered ${status}`)
         }
       if (route.access !== 'everyone' || route.cost === 'write' || /card/i.test(route.id)) continue
       const answers = await walk(node, route, {

@@ -406,9 +406,15 @@ export class RollcallClient {
   }
 
   /** Revokes a token of the cluster without the cluster key. @param token that token itself, or one of an admin. */
-  async revokeToken(id: string, token: string): Promise<RevokedJson> {
-    const request = { body: JSON.stringify({ id }), adminToken: token, waitMs: LOGS_WAIT_MS }
+  async revokeToken(id: string, token?: string): Promise<RevokedJson> {
+    const request = { body: JSON.stringify({ id }), ...(token && { adminToken: token }), waitMs: LOGS_WAIT_MS }
     return (await this.#send({ method: 'POST', path: '/v1/cluster/revocations', ...request })) as RevokedJson
+  }
+
+  /** Creates a token that the key of its parent has signed. */
+  async addChildToken(child: Uint8Array, parentToken: string): Promise<RuleOutcomeJson> {
+    const request = { body: JSON.stringify({ child: base64(child) }), adminToken: parentToken, waitMs: 2_000 }
+    return (await this.#send({ method: 'POST', path: '/v1/cluster/tokens', ...request })) as RuleOutcomeJson
   }
 
   /** Takes up to 500 instances of a revoked token out of routing. Needs an admin. */

@@ -1,5 +1,5 @@
 /** Settings for the tokens of OpenID Connect issuers. */
-import { LIMITS, SCOPES } from '@rollcall/protocol'
+import { LIMITS, LOGIN_SCOPES } from '@rollcall/protocol'
 import type { ConfigOf, Setting } from '@rollcall/settings'
 
 const ISSUER_FIELDS = [
@@ -58,7 +58,7 @@ const GRANT_FIELDS = [
     required: true,
     reason: 'Claims that the token must all have, such as { groups = "platform" }. * stands for any characters.',
   },
-  { key: 'scopes', kind: 'list', default: [], choices: SCOPES, max: 16, reason: 'What the token may do.' },
+  { key: 'scopes', kind: 'list', default: [], choices: LOGIN_SCOPES, max: 16, reason: 'What the token may do.' },
   {
     key: 'teams',
     kind: 'list',

@@ -85,7 +85,9 @@ export class LibP2pMesh implements Mesh {
 
   #refusal(peer: NodeId, protocol: MeshProtocol): Promise<never> | undefined {
     if (protocol === '/rollcall/report/1' || this.#serves(peer)) return undefined
-    return Promise.reject(new MeshError('unreachable', `${peer} is not known to follow the policy of the cluster`))
+    return Promise.reject(
+      new MeshError('unreachable', `${peer} is not known to have the features that the cluster uses`),
+    )
   }
 
   connectedPeers(): readonly NodeId[] {

@@ -5,17 +5,26 @@ import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
 
 const UNSYNCED = fail('node_not_ready', 'cannot check the token: this node has not yet synced with the cluster')
 
-/** Accepts the tokens of `rollcall token mint --cluster`. */
+/** Accepts the tokens of `rollcall token mint --cluster`, and their children. */
 export const clusterTokens = (
   cluster: Pick<Cluster, 'tokens' | 'readiness' | 'knowsRevocations'>,
   clock: Clock,
 ): TokenSource => {
   const holders = new WeakMap<ClusterToken, Result<Principal>>()
   const holderOf = (token: ClusterToken): Result<Principal> => {
-    const { id, note, scopes, teams, expiresAtMs } = token
+    const { id, note, scopes, teams, tools, expiresAtMs } = token
     const known =
       holders.get(token) ??
-      ok(holder({ subject: `token:${id}`, note, scopes, teams, ...(expiresAtMs && { expiresAtMs }) }))
+      ok(
+        holder({
+          subject: `token:${id}`,
+          note,
+          scopes,
+          teams,
+          ...(tools && { tools }),
+          ...(expiresAtMs && { expiresAtMs }),
+        }),
+      )
     holders.set(token, known)
     return known
   }
@@ -29,8 +38,11 @@ export const clusterTokens = (
         const readiness = cluster.readiness('reads')
         return readiness.ready ? UNKNOWN_TOKEN : fail('node_not_ready', `cannot check the token: ${readiness.reason}`)
       }
-      const { id, expiresAtMs, replacedBy } = token
-      if (cluster.tokens.isRevoked(id)) return fail('unauthenticated', `the token ${id} was revoked`)
+      const { id, expiresAtMs, replacedBy, child } = token
+      if (cluster.tokens.isRevoked(id)) {
+        const cause = child && cluster.tokens.isRevoked(child.parentId) ? ` with its parent ${child.parentId}` : ''
+        return fail('unauthenticated', `the token ${id} was revoked${cause}`)
+      }
       if (expiresAtMs !== undefined && expiresAtMs <= clock.wallMs()) {
         const successor = replacedBy ? `; the token ${replacedBy.id} has replaced it` : ''
         return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}${successor}`)

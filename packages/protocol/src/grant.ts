@@ -1,14 +1,18 @@
 /** A token of the whole cluster, as nodes keep it (P4). Tokens have 256 random bits, so a plain hash resists guessing. */
-import type { Encodable, Reader } from './codec.ts'
+import { type Encodable, type Reader, reject } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
 import { type DeveloperId, parseDeveloperId } from './ids.ts'
+import { PUBLIC_KEY_BYTES } from './keys.ts'
 import { LIMITS } from './limits.ts'
-import { readScopes, type Scope } from './scopes.ts'
+import { readScopeNames, type Scope, scopeNames, scopesNamed } from './scopes.ts'
+import { formatSelection, readSelection, SELECTION_LIMITS, type Selection } from './selection.ts'
 import { sha256 } from './sha256.ts'
 import { base16, fromBase16, utf8 } from './text.ts'
 
 export const CLUSTER_TOKEN_PREFIX = 'rcc_'
 export const TOKEN_ID_CHARS = 12
+/** Children that a successor can keep. It is above the budget of a parent, which both sides of a partition can use up. */
+export const KEPT_CHILDREN_MAX = 1_500
 
 /** Returns true for a token that may stand in the URL of Zynd's clients, which print it (P11). */
 export const fitsInUrl = ({
@@ -30,6 +34,17 @@ export interface Grant {
   readonly expiresAtMs: number | undefined
   readonly note: string
   readonly replaces?: Succession | undefined
+  /** The only tools that the token may use (P14). */
+  readonly tools?: Selection | undefined
+  /** Present in a token with the scope `mint`. */
+  readonly parenthood?: Parenthood | undefined
+}
+
+export interface Parenthood {
+  /** Its private half signs the children of the token (P15). */
+  readonly publicKey: Uint8Array
+  /** In a successor: the children of earlier tokens that stay, each by `SignedChild.hash` (P15c). */
+  readonly keptChildren: readonly string[]
 }
 
 /** Makes a token the successor of another (P4b). */
@@ -53,25 +68,58 @@ export const hashOfToken = (token: string): string => base16(sha256(utf8(token))
 /** The id follows from the token, so whoever finds a leaked token can name it. */
 export const tokenIdOf = (hash: string): string => hash.slice(0, TOKEN_ID_CHARS)
 
-export const grantLayout = (grant: Grant): Encodable => [
-  fromBase16(grant.sha256),
-  grant.scopes,
-  grant.teams,
-  grant.expiresAtMs ?? 0,
-  grant.note,
-  ...(grant.replaces ? [[grant.replaces.id, grant.replaces.firstId, grant.replaces.endsAtMs]] : []),
-]
+export const grantLayout = ({
+  sha256,
+  scopes,
+  teams,
+  expiresAtMs,
+  note,
+  replaces,
+  tools,
+  parenthood,
+}: Grant): Encodable => {
+  const optional = [
+    replaces ? [replaces.id, replaces.firstId, replaces.endsAtMs] : null,
+    tools ? formatSelection(tools) : null,
+    parenthood ? [parenthood.publicKey, parenthood.keptChildren.map((hash) => fromBase16(hash))] : null,
+  ]
+  // A grant that needs none of the later items has the layout that every release reads.
+  const present = optional.slice(0, optional.findLastIndex((item) => item !== null) + 1)
+  return [fromBase16(sha256), scopeNames(scopes, tools !== undefined), teams, expiresAtMs ?? 0, note, ...present]
+}
 
 export const readTeams = (reader: Reader): readonly DeveloperId[] =>
   reader.list('teams', LIMITS.teamsMax, (items) => items.parsed('team', 64, parseDeveloperId))
 
-export const readGrant = (reader: Reader): Grant => ({
-  sha256: base16(reader.bytesExactly('hash', 32)),
-  scopes: readScopes(reader),
-  teams: readTeams(reader),
-  expiresAtMs: reader.uint('expires at', WALL_MS_MAX) || undefined,
-  note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax),
-  ...(reader.hasMore() && { replaces: reader.nested('replaces', readSuccession) }),
+export const readGrant = (reader: Reader): Grant => {
+  const ifPresent = <T>(read: () => T): T | undefined => (reader.hasMore() ? reader.optional(read) : undefined)
+  const sha256 = readHash(reader)
+  const names = readScopeNames(reader)
+  const teams = readTeams(reader)
+  const expiresAtMs = reader.uint('expires at', WALL_MS_MAX) || undefined
+  const note = reader.text('note', 2 * LIMITS.tokenNoteCharsMax)
+  const replaces = ifPresent(() => reader.nested('replaces', readSuccession))
+  const tools = ifPresent(() => readSelection(reader))
+  const parenthood = ifPresent(() => reader.nested('parenthood', readParenthood))
+  if (tools !== undefined && teams.length > SELECTION_LIMITS.teamsMax)
+    reject(`a token that is limited to tools has at most ${SELECTION_LIMITS.teamsMax} teams`)
+  return {
+    sha256,
+    scopes: scopesNamed(names, tools !== undefined),
+    teams,
+    expiresAtMs,
+    note,
+    ...(replaces && { replaces }),
+    ...(tools && { tools }),
+    ...(parenthood && { parenthood }),
+  }
+}
+
+const readHash = (reader: Reader): string => base16(reader.bytesExactly('hash', 32))
+
+const readParenthood = (reader: Reader): Parenthood => ({
+  publicKey: reader.bytesExactly('key', PUBLIC_KEY_BYTES),
+  keptChildren: reader.list('children', KEPT_CHILDREN_MAX, readHash),
 })
 
 const readSuccession = (reader: Reader): Succession => ({

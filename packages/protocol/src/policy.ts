@@ -5,7 +5,7 @@
  * unknown choice for the strictest one, and drops an issuer or a grant with an unknown member, which could be a further condition.
  */
 import { canonicalJson, isJsonObject, type Json, type JsonObject, parseJsonObject, textsIn } from './canonical-json.ts'
-import { SCOPES, type Scope, VIEWS, type View } from './scopes.ts'
+import { LOGIN_SCOPES, type Scope, VIEWS, type View } from './scopes.ts'
 
 export type PolicyIssuer = { readonly issuer: string; readonly audiences: readonly string[]; readonly keysUrl: string }
 
@@ -65,7 +65,7 @@ const accessIn = (access: JsonObject): PolicySettings['access'] => {
   const grants = tablesIn(access.grants, ['issuer', 'claims', 'scopes', 'teams', 'teamsClaim']).map((one) => ({
     issuer: textIn(one.issuer) || (issuers[0]?.issuer ?? ''),
     claims: pairsIn(one.claims),
-    scopes: SCOPES.filter((scope) => textsIn(one.scopes).includes(scope)),
+    scopes: LOGIN_SCOPES.filter((scope) => textsIn(one.scopes).includes(scope)),
     teams: setOf(textsIn(one.teams).map((team) => team.replace(/^@/, '').toLowerCase())),
     teamsClaim: textIn(one.teamsClaim),
   }))

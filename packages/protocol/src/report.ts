@@ -25,11 +25,12 @@ export const FEATURE_NAMES = [
   'keys',
   'unrouting',
   'guards',
+  'narrow_tokens',
 ] as const
 export type Feature = (typeof FEATURE_NAMES)[number]
 
 /** The previous release lacks these, so their first use waits until all members have them. */
-export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards']
+export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens']
 
 export interface Report {
   /** Number of the process, as in its status. */

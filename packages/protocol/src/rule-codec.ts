@@ -3,8 +3,12 @@ import { TOKEN_SUBJECT, tokenIdIn } from './grant.ts'
 import { parseEntityId } from './ids.ts'
 import type { RuleDraft, RuleKey, StoredRule } from './rule.ts'
 import { ALL_TOOLS, type InForce, type Rule, type RuleName, type ServiceRule } from './rule-types.ts'
+import { base64, fromBase64 } from './text.ts'
 
 const OF_FILE = 'file'
+const REVOKED = 'revoked'
+/** Cuts the text of a child into pieces that fit into a value. */
+const PIECE = /.{1,1000}/g
 /** Leads the values of a revocation, because one without any, such as one of release 0.5.0, leaves all successors alone. */
 const SPARES_ONLY = 'spares only'
 
@@ -49,6 +53,8 @@ export const storedKeyOf = (rule: Rule | RuleName): RuleKey => {
       return ofCluster('account', false, rule.account)
     case 'record':
       return ofCluster('record', false, rule.place)
+    case 'child':
+      return ofCluster('child', false, rule.place)
     default:
       return {
         kind: rule.kind,
@@ -78,6 +84,8 @@ const contentOf = (rule: Rule): Pick<RuleDraft, 'values' | 'note'> => {
       return { values: rule.instances }
     case 'record':
       return { values: rule.texts }
+    case 'child':
+      return { values: base64(rule.bytes).match(PIECE) ?? [], note: rule.isRevoked ? REVOKED : '' }
     default:
       return {}
   }
@@ -139,6 +147,8 @@ export const ruleOf = ({ kind, team, service, isOfAdmin, item, values = [], note
       return { kind, account: item, instances: values }
     case 'record':
       return { kind, place: item, texts: values }
+    case 'child':
+      return { kind, place: item, bytes: fromBase64(values.join('')) ?? new Uint8Array(), isRevoked: note === REVOKED }
   }
 }
 

@@ -105,8 +105,29 @@ export interface ChangeRecord {
   readonly texts: readonly string[]
 }
 
+/**
+ * Stores a token that a parent has signed, or revokes it (P15a). Each change counts by itself and is never merged with another, because
+ * both sides of a partition can fill one place.
+ */
+export interface ChildRule {
+  readonly kind: 'child'
+  /** A new child takes the place of those that have expired, so that their number is bounded. */
+  readonly place: string
+  /** For `decodeChild`. */
+  readonly bytes: Uint8Array
+  readonly isRevoked: boolean
+}
+
 export type Rule =
-  ServiceRule | Approval | Approved | EndedLogins | RevokedToken | UnroutedInstance | AccountHolders | ChangeRecord
+  | ServiceRule
+  | Approval
+  | Approved
+  | EndedLogins
+  | RevokedToken
+  | UnroutedInstance
+  | AccountHolders
+  | ChangeRecord
+  | ChildRule
 
 /** A rule that is in force, with the time of its latest change. */
 export type InForce<R extends Rule = Rule> = R & { readonly timeMs: number }

@@ -5,12 +5,14 @@
  * This is the form in which every kind of rule is signed, merged and stored. rule-codec.ts says what its fields mean for each kind.
  */
 import { certificateCheck } from './certificate.ts'
+import { decodeChild } from './child.ts'
 import { decodeWith, encode, type Reader } from './codec.ts'
 import { WALL_MS_MAX } from './compare.ts'
 import type { SignatureCheck } from './crypto.ts'
 import { envelopeCheck, type MemberSigner, openEnvelope, sealEnvelope } from './envelope.ts'
 import type { EntityId } from './ids.ts'
 import { fail, ok, type Result } from './result.ts'
+import { ruleOf } from './rule-codec.ts'
 import { sha256 } from './sha256.ts'
 import { base16, fromBase16 } from './text.ts'
 
@@ -26,12 +28,14 @@ export const STRICTER = {
   account: 'on',
   record: 'on',
   guard: 'on',
+  child: 'on',
 } as const
 export type RuleKind = keyof typeof STRICTER
 const KINDS = Object.keys(STRICTER) as readonly RuleKind[]
 
-/** Nodes keep these for themselves. They travel as rules, need the feature `records`, and have limits of their own. */
-export const isBookkeeping = ({ kind }: Pick<RuleKey, 'kind'>): boolean => kind === 'account' || kind === 'record'
+/** Nodes keep these for themselves. They travel as rules, and have limits of their own. */
+export const isBookkeeping = ({ kind }: Pick<RuleKey, 'kind'>): boolean =>
+  kind === 'account' || kind === 'record' || kind === 'child'
 
 export const RULE_LIMITS = {
   /** Of the cluster, with those that were taken back. */
@@ -107,12 +111,20 @@ export const decodeRule = (bytes: Uint8Array): Result<SignedRule> => {
   return rule.ok ? ok({ ...rule.value, id: idOf(hash), hash, bytes }) : rule
 }
 
-/** Returns the signatures of the signer's certificate and of the rule. A later removal of the signer does not count. */
-export const ruleChecks = (clusterKey: Uint8Array, { bytes }: SignedRule): Result<readonly SignatureCheck[]> => {
-  const envelope = openEnvelope(bytes)
+/**
+ * Returns the signatures of the signer's certificate and of the rule, and that of a parent on its child. A later removal of the signer
+ * does not count.
+ */
+export const ruleChecks = (clusterKey: Uint8Array, change: SignedRule): Result<readonly SignatureCheck[]> => {
+  const envelope = openEnvelope(change.bytes)
   if (!envelope.ok) return envelope
   const admission = certificateCheck(clusterKey, envelope.value.origin, envelope.value.certificate)
-  return admission ? ok([admission, envelopeCheck(envelope.value)]) : fail('malformed', 'invalid certificate')
+  if (admission === undefined) return fail('malformed', 'invalid certificate')
+  const checks = [admission, envelopeCheck(envelope.value)]
+  const rule = ruleOf(change)
+  if (rule.kind !== 'child') return ok(checks)
+  const child = decodeChild(rule.bytes)
+  return child.ok ? ok([...checks, child.value.check]) : child
 }
 
 const readRule = (reader: Reader): StoredRule & Pick<SignedRule, 'replaces'> => {

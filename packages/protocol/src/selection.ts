@@ -1,10 +1,12 @@
 /** A selection names tools of services, such as `payments/ledger,support/desk:get_*`. A token can be limited to one (P14). */
+import type { Reader } from './codec.ts'
 import { LIMITS } from './limits.ts'
 import { foldHandle, handleProblem, plainName } from './names.ts'
 import { foreignSyntaxIn, matchesPattern } from './pattern.ts'
 import { fail, ok, type Result } from './result.ts'
 import type { RuleScope } from './rule.ts'
 import { ALL_TOOLS } from './rule-types.ts'
+import { utf8 } from './text.ts'
 import { quoteText } from './user-text.ts'
 
 /** Team and service are exact, so that a selection never grows by what another team registers. */
@@ -15,8 +17,8 @@ export interface Selected extends RuleScope {
 
 export type Selection = readonly Selected[]
 
-/** It must fit into the header in which an edge node names its caller. */
-export const SELECTION_LIMITS = { itemsMax: 200, charsMax: 4_000 } as const
+/** A selection must fit into the header in which an edge node names its caller, beside the teams of its token. */
+export const SELECTION_LIMITS = { itemsMax: 200, bytesMax: 4_000, teamsMax: 100 } as const
 
 export const formatSelected = ({ team, service, tools }: Selected): string =>
   `${team}/${service}${tools === ALL_TOOLS ? '' : `:${tools}`}`
@@ -39,14 +41,14 @@ const parseSelected = (text: string): Result<Selected> => {
 
 /** Takes a list with commas. Equal selections have equal results, whatever their order. */
 export const parseSelection = (text: string): Result<Selection> => {
-  const { itemsMax, charsMax } = SELECTION_LIMITS
+  const { itemsMax, bytesMax } = SELECTION_LIMITS
   const parts = text.split(',').flatMap((part) => part.trim() || [])
   if (parts.length === 0)
     return fail('validation_failed', 'the selection is empty: expected TEAM/NAME or TEAM/NAME:TOOL')
-  if (parts.length > itemsMax || text.length > charsMax)
+  if (parts.length > itemsMax || utf8(text).length > bytesMax)
     return fail(
       'validation_failed',
-      `the selection has more than ${itemsMax} items or ${charsMax} characters; select whole services, or use patterns such as get_*`,
+      `the selection has more than ${itemsMax} items or ${bytesMax} bytes; select whole services, or use patterns such as get_*`,
     )
   const byText = new Map<string, Selected>()
   for (const part of parts) {
@@ -56,6 +58,12 @@ export const parseSelection = (text: string): Result<Selection> => {
   }
   return ok([...byText].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, selected]) => selected))
 }
+
+export const readSelection = (reader: Reader): Selection =>
+  reader.parsed('tools', SELECTION_LIMITS.bytesMax, (text) => {
+    const selection = parseSelection(text)
+    return selection.ok ? selection.value : undefined
+  })
 
 /** Returns the patterns of the tools that are selected in one service. */
 export const selectedIn = (selection: Selection, { team, service }: RuleScope): readonly string[] =>

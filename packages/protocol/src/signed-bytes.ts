@@ -31,6 +31,7 @@ export const DOMAINS = {
   instances_key: 'rollcall/instances-key/1',
   rule: 'rollcall/rule/1',
   handover: 'rollcall/handover/1',
+  child: 'rollcall/child/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -75,6 +75,12 @@ const describeToken = (scene: Scene, { id, expiresAtMs = 0, teams: [team, ...oth
   ...ownership(scene, team, []),
   otherTeams: others.flatMap((one) => [one, scene.registry.names.handleOf(one) ?? []].flat()),
   expiresAtMs,
-  cause: `it expires at ${iso(expiresAtMs)}`,
+  cause: `it expires at ${iso(expiresAtMs)}${withChildren(scene, id, expiresAtMs)}`,
   remedy: 'Replace it, then revoke it.',
 })
+
+const withChildren = ({ registry }: Scene, id: string, endMs: number): string => {
+  const { tokens } = registry.cluster
+  const { length } = tokens.childrenOf(id).filter((one) => one.expiresAtMs === endMs && !tokens.isRevoked(one.id))
+  return length === 0 ? '' : `, and with it ${length === 1 ? 'one token' : `${length} tokens`} that it has created`
+}

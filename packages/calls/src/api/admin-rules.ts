@@ -29,8 +29,15 @@ import { Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
 import { texts } from './rules.ts'
 
-const OF_OPERATORS = { access: 'admin', admitsClusterKey: true, served: 'local', needsReady: true } as const
-const description = 'Requires an admin or the cluster key, and a full node.'
+const OF_OPERATORS = {
+  access: 'admin',
+  admitsClusterKey: true,
+  admitsScope: 'check',
+  served: 'local',
+  needsReady: true,
+} as const
+const description =
+  'Requires an admin or the cluster key, and a full node. The scope check is enough for what changes nothing.'
 /** Signing more in one request would hold up heartbeats. */
 const DRAFTS_AT_ONCE = 500
 

@@ -26,11 +26,15 @@ export const useFeature = (
   notices.push({ type: 'feature_used', feature })
 }
 
-export const featuresOfDecision = ({ policy }: Decision): readonly Feature[] => (policy ? ['policy'] : [])
+export const featuresOfDecision = ({ policy, grant }: Decision): readonly Feature[] => {
+  if (policy !== undefined) return ['policy']
+  return (grant?.tools ?? grant?.parenthood) === undefined ? [] : ['narrow_tokens']
+}
 
 const FEATURES_OF_RULES: Partial<Record<Rule['kind'], readonly Feature[]>> = {
   unrouted: ['unrouting'],
   guard: ['guards'],
+  child: ['narrow_tokens'],
 }
 
 /** Apart from `rules`, which every rule needs. */
@@ -41,7 +45,7 @@ export const featureProblem = (
   { members, usedFeatures }: RegistryState,
   features: readonly Feature[],
 ): Failure | undefined => {
-  const unused = [...new Set(features)].filter((feature) => !usedFeatures.has(feature))
+  const unused = [...new Set(features)].filter((one) => NEW_FEATURES.includes(one) && !usedFeatures.has(one))
   if (unused.length === 0) return undefined
   const lacking = [...members.all()].filter(({ supported = [] }) => !unused.every((one) => supported.includes(one)))
   const names = [...lacking.map(({ id }) => id), ...members.unheardOf()].map((id) => nodeName(id, members.get(id)))
@@ -62,6 +66,13 @@ export const isRefused = ({ members, usedFeatures }: RegistryState, node: NodeId
   const isNeeded = (feature: Feature): boolean => usedFeatures.has(feature) || !NEW_FEATURES.includes(feature)
   return supported !== undefined && FEATURE_NAMES.some((feature) => isNeeded(feature) && !supported.includes(feature))
 }
+
+/** Each of these restricts somebody. A node that lacks one would skip the restriction, and serve what it learns without it. */
+const RESTRICTING: readonly Feature[] = ['policy', ...NEW_FEATURES]
+
+/** Returns true if a peer that has announced these features may get more than reports (P10). */
+export const mayBeServed = ({ usedFeatures }: RegistryState, supported: readonly string[] = []): boolean =>
+  RESTRICTING.every((feature) => !usedFeatures.has(feature) || supported.includes(feature))
 
 /** Returns the features that this version lacks although most other members use them. One member cannot claim this alone. */
 export const missedFeatures = ({ members }: RegistryState): readonly string[] => {

@@ -161,6 +161,7 @@ const addRules = (context: StepContext, { rules, changes }: Input<'rules'>): voi
     context.store.push(putRule(change), ...replaced.map(delRule))
     const rule = ruleOf(change)
     context.state.decisions.tokens.applyRule(rule)
+    for (const one of replaced) context.state.decisions.tokens.dropRule(ruleOf(one))
     const unrouted = context.state.unrouted.applyRule(rule, change.timeMs)
     if (unrouted !== undefined && context.state.entities.has(unrouted)) context.touch(unrouted, 'revoked')
     for (const feature of ['rules', ...featuresOfRule(rule)] as const) useFeature(context, feature)

@@ -16,6 +16,7 @@ export const clusterRoutes: readonly Route[] = [
     id: 'getCluster',
     endpoint: 'GET /v1/cluster',
     access: 'everyone',
+    admitsScope: 'check',
     cost: 'read',
     served: 'local',
     docs: {

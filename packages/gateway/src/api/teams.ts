@@ -21,6 +21,7 @@ export const teamRoutes: readonly Route[] = [
     id: 'listTeams',
     endpoint: 'GET /v1/teams',
     access: 'everyone',
+    admitsScope: 'check',
     cost: 'read',
     served: 'forwarded',
     needsReady: true,

@@ -14,6 +14,7 @@ import {
   encode,
   type Failure,
   fail,
+  formatSelection,
   fromBase64,
   LIMITS,
   type NodeId,
@@ -22,10 +23,14 @@ import {
   ok,
   type Reader,
   type Result,
-  readScopes,
+  readScopeNames,
+  readSelection,
   readTeams,
+  type Selection,
   SIGNATURE_BYTES,
   type Signer,
+  scopeNames,
+  scopesNamed,
   signedBytes,
   type Verifier,
 } from '@rollcall/protocol'
@@ -46,11 +51,13 @@ export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller,
   const node = nodeIdOf(signer.publicKey)
   const kept = new LruMap<string, string>(KEPT_MAX)
   return ({ principal, address, isDenied }, isWrite = false) => {
-    const { subject, scopes, note = '', writesUnder = principal.teams } = principal
+    const { subject, scopes, note = '', tools, writesUnder = principal.teams } = principal
     const teams = isWrite ? boundTeamsOf(principal) : principal.teams
     // One who may register for anybody has no `teams` then, but a managed team asks whether the caller writes for it.
     const memberOf = teams.length === 0 ? writesUnder : []
     const narrower = !isWrite && writesUnder.length < teams.length ? [writesUnder] : []
+    // A limited token writes for no team.
+    const further = tools === undefined ? narrower : [[], formatSelection(tools)]
     const { rejection } = principal
     const issuedAtMs = Math.floor(clock.wallMs() / REUSE_MS) * REUSE_MS
     const items = [
@@ -59,9 +66,9 @@ export const statementWriter = (signer: Signer, clock: Clock): ((caller: Caller,
       address,
       Number(isDenied),
       subject.slice(0, SUBJECT_CHARS_MAX),
-      scopes,
+      scopeNames(scopes, tools !== undefined),
       teams,
-      [cutText(note, LIMITS.tokenNoteCharsMax), memberOf, ...narrower],
+      [cutText(note, LIMITS.tokenNoteCharsMax), memberOf, ...further],
       ...(rejection === undefined ? [] : [[rejection.code, cutText(rejection.message, REJECTION_CHARS_MAX)]]),
     ]
     return kept.getOrCompute(JSON.stringify(items), () => {
@@ -126,6 +133,7 @@ interface Person {
   readonly note: string
   readonly memberOf: readonly DeveloperId[]
   readonly writesUnder: readonly DeveloperId[] | undefined
+  readonly tools: Selection | undefined
 }
 
 const readPerson = (reader: Reader): Person => {
@@ -133,6 +141,7 @@ const readPerson = (reader: Reader): Person => {
     note: reader.text('note', 2 * LIMITS.tokenNoteCharsMax),
     memberOf: readTeams(reader),
     writesUnder: reader.hasMore() ? readTeams(reader) : undefined,
+    tools: reader.hasMore() ? readSelection(reader) : undefined,
   }
   reader.skipRest()
   return person
@@ -150,8 +159,10 @@ const decodeStatement = (payload: Uint8Array): Result<Statement> =>
     const [node, issuedAtMs] = [reader.nodeId('node'), reader.uint('issued at')]
     const [address, isDenied] = [reader.text('address', 64), reader.uint('denied', 1) === 1]
     const subject = reader.text('subject', SUBJECT_CHARS_MAX)
-    const rights = { subject, scopes: readScopes(reader), teams: readTeams(reader) }
-    const { note, memberOf, writesUnder } = reader.nested('person', readPerson)
+    const names = readScopeNames(reader)
+    const teams = readTeams(reader)
+    const { note, memberOf, writesUnder, tools } = reader.nested('person', readPerson)
+    const rights = { subject, scopes: scopesNamed(names, tools !== undefined), teams, ...(tools && { tools }) }
     const rejection = reader.hasMore() ? reader.nested('rejection', readRejection) : undefined
     reader.skipRest()
     const unbound = memberOf.length > 0 && ({ teams: memberOf, isUnbound: true } as const)

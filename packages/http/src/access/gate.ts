@@ -56,16 +56,19 @@ export const replayDenial = ({ registry }: Gate, request: FastifyRequest, rules:
 
 /** Returns the failure for a caller that may not use a route. */
 export const routeDenial = (gate: Gate, arrival: Arrival, rules: RouteRules): Failure | undefined => {
-  const { access, view, admitsCallers, admitsClusterKey } = rules
+  const { access, view, admitsCallers, admitsClusterKey, admitsScope } = rules
   const misplaced = urlTokenDenial(arrival.raw, arrival.principal, rules)
   if (misplaced !== undefined) return misplaced
   if (access === 'registrant') return registrantDenial(gate, arrival)
   if (admitsCallers && allows(arrival.principal, 'call')) return undefined
-  if (access === 'everyone') return readDenial(gate, arrival, view)
+  const hasScope = admitsScope !== undefined && allows(arrival.principal, admitsScope)
+  if (access === 'everyone') return hasScope ? undefined : readDenial(gate, arrival, view)
   // Otherwise any member could drain or copy this node.
   if (arrival.forwarded !== undefined && ['admin', 'token', 'team', 'holder'].includes(access))
     return fail('forbidden', 'an edge node cannot pass on the requests of operators; send this one to the node itself')
-  return admitsClusterKey && arrival.principal.hasClusterKey ? undefined : denialOf(access, arrival.principal)
+  return hasScope || (admitsClusterKey && arrival.principal.hasClusterKey)
+    ? undefined
+    : denialOf(access, arrival.principal)
 }
 
 /** Calls `onEnd` when the token of a stream ends, or a new policy no longer admits its reader. Returns a function that cancels this. */

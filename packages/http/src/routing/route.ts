@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Principal } from '@rollcall/core'
-import { type Failure, ok, type Result, type View } from '@rollcall/protocol'
+import { type Failure, ok, type Result, type Scope, type View } from '@rollcall/protocol'
 import type { TSchema } from '@sinclair/typebox'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { Caller } from '../access/caller.ts'
@@ -37,6 +37,8 @@ export interface RouteRules {
   readonly view?: View
   /** Also admits a token that may call but not read. The handler then shows it only what it may use. */
   readonly admitsCallers?: true
+  /** Also admits a token with this scope, which is meant for one job. */
+  readonly admitsScope?: Scope
   /** Also admits a request that the cluster key has signed, in place of an admin. */
   readonly admitsClusterKey?: true
   /** The clients of Zynd use it, so it also exists below `/t/TOKEN`. */

@@ -3,7 +3,10 @@
 import { ClusterTokens, effectOf, Rules, restrictBy } from '@rollcall/core'
 import { NativeVerifier } from '@rollcall/identity/node'
 import {
+  type ChildRule,
   decisionCheck,
+  decodeChild,
+  decodeRule,
   type Grant,
   isBookkeeping,
   type MemberSigner,
@@ -11,9 +14,11 @@ import {
   type Rekey,
   type RevokedToken,
   ruleOf,
+  type SignedChild,
   type SignedDecision,
   type SignedRule,
   setRule,
+  signRule,
   tokenIdOf,
 } from '@rollcall/protocol'
 import { digitsOf, type Handover } from './handover-file.ts'
@@ -53,11 +58,22 @@ export const carryOver = async ({ handover, old, handed, signer, nowMs }: CarryI
   const rules = new Rules()
   for (const rule of handed.rules) rules.add(rule)
   for (const change of signer === undefined ? [] : old.rules.filter(isUnseen)) {
+    if (change.kind === 'child') continue
     const isCarried = rekey.carriesOver && signer !== undefined && restrictBy(rules, change, signer)
     if (isBookkeeping(change)) continue
     // A list of approvals can lose one value and gain another, and is then named twice.
     if (isCarried) carried.push(ruleInWords(change))
     if (effectOf(rules.merged(change)) !== effectOf(change)) dropped.push(ruleInWords(change))
+  }
+  const handedIds = new Set(childrenIn(handed.rules).map(({ child }) => child.id))
+  for (const { rule, child, timeMs } of childrenIn(old.rules.filter(isUnseen))) {
+    const isHanded = handedIds.has(child.id)
+    const ends = !isHanded || (rule.isRevoked && rekey.carriesOver)
+    const revocation = { ...setRule({ ...rule, isRevoked: true }), timeMs }
+    const signed = ends && signer !== undefined ? decodeRule(signRule(signer, revocation, [])) : undefined
+    if (signed?.ok) rules.add(signed.value)
+    if (rule.isRevoked) (ends ? carried : dropped).push(`the revocation of the token ${child.id}`)
+    else if (!isHanded) dropped.push(`the token ${child.id}, a child of ${child.parentId}`)
   }
   const revoke = (id: string): boolean =>
     signer !== undefined && restrictBy(rules, { ...setRule(revocationOf(id)), timeMs: nowMs }, signer)
@@ -68,6 +84,20 @@ export const carryOver = async ({ handover, old, handed, signer, nowMs }: CarryI
     if (revoke(id)) carried.push(`the end of the token ${id}, whose predecessor was revoked`)
   return { decisions, rules: rules.changes(), carried, dropped }
 }
+
+interface StoredChild {
+  readonly rule: ChildRule
+  readonly child: SignedChild
+  readonly timeMs: number
+}
+
+export const childrenIn = (changes: readonly SignedRule[]): readonly StoredChild[] =>
+  changes.flatMap((change) => {
+    const rule = ruleOf(change)
+    if (rule.kind !== 'child') return []
+    const child = decodeChild(rule.bytes)
+    return child.ok ? { rule, child: child.value, timeMs: change.timeMs } : []
+  })
 
 const revocationOf = (tokenId: string): RevokedToken => ({ kind: 'revoked_token', tokenId, spared: undefined })
 

@@ -57,12 +57,17 @@ const decisionsOf = (
   return [
     { ...now, kind: 'rekey', rekey: { retiredKeys, carriesOver, earlierPolicies } },
     ...kept.decisions.map((one) => (one.policy ? { ...one, policy: { ...one.policy, replaces: [] } } : one)),
-    ...kept.tokens.map((grant): Decision => ({ kind: 'grant', issuedAtMs: grant.createdAtMs, subjects: [], grant })),
+    ...kept.tokens
+      .filter(({ child }) => child === undefined)
+      .map((grant): Decision => ({ kind: 'grant', issuedAtMs: grant.createdAtMs, subjects: [], grant })),
     // Watchers then delete the accounts of those tokens, and nodes stop missing those members.
     ...leftOut.flatMap(({ kind, id }): Decision[] => {
       const node = kind === 'node' ? parseNodeId(id) : undefined
       if (node !== undefined) return [{ ...now, kind: 'remove', subjects: [node] }]
-      return kind === 'token' ? [{ ...now, kind: 'revoke', tokenId: id }] : []
+      // The rules have the revocations of children.
+      return kind === 'token' && held.decisions.tokens.get(id)?.child === undefined
+        ? [{ ...now, kind: 'revoke', tokenId: id }]
+        : []
     }),
     // The key of a developer that is no team needs no token.
     ...held.decisions.teams

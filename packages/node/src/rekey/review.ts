@@ -16,12 +16,14 @@ import {
   type SignedDecision,
   type SignedRule,
   type StoredRule,
+  setRule,
   setsRule,
   TOKEN_ID_CHARS,
 } from '@rollcall/protocol'
 import type { AdminToken } from '../admin-tokens.ts'
+import { childrenIn } from './carry-over.ts'
 import { digitsOf } from './handover-file.ts'
-import { decisionInWords, ruleInWords } from './words.ts'
+import { decisionInWords, ruleInWords, tokenInWords } from './words.ts'
 
 export type OwnToken = Omit<AdminToken, 'sha256'>
 
@@ -54,8 +56,9 @@ export interface ControlJson extends ControlPage {
 /** Ids as the review shows them. A node can also be given by its name. */
 export interface Choices {
   readonly without: readonly string[]
-  /** Admin tokens, and nodes that the cluster no longer lists. */
+  /** Admin tokens, nodes that the cluster no longer lists, and after a theft the children that stay. */
   readonly keep: readonly string[]
+  readonly isStolen?: boolean
 }
 
 /** One line of the review. */
@@ -63,6 +66,8 @@ export interface ReviewItem {
   readonly kind: 'node' | 'token' | 'team' | 'ban' | 'policy' | 'rule'
   readonly id: string
   readonly text: string
+  /** Of a child. */
+  readonly parent?: string | undefined
   /** Undefined if it is older than the log of the node, or than the last handover. */
   readonly arrivedAtMs: number | undefined
   readonly isKept: boolean
@@ -77,6 +82,7 @@ export interface Review {
   readonly held: { readonly decisions: Decisions; readonly rules: readonly SignedRule[] }
   readonly kept: {
     readonly nodes: readonly NodeId[]
+    /** With the children. */
     readonly tokens: readonly ClusterToken[]
     /** Those about teams, bans, removals, revocations and the policy. */
     readonly decisions: readonly SignedDecision[]
@@ -93,17 +99,20 @@ const readable = <T>(result: Result<T>): T => {
   throw new Error(`the node holds something that this command cannot read (${result.message}); use that of its version`)
 }
 
-export const reviewOf = (control: ControlJson, { without, keep }: Choices, nowMs: number): Review => {
+export const reviewOf = (control: ControlJson, choices: Choices, nowMs: number): Review => {
+  const { without, keep } = choices
   const decisions = new Decisions()
   for (const text of control.decisions) decisions.add(readable(decodeDecision(bytesOf(text))))
   const rules = control.rules.map((text) => readable(decodeRule(bytesOf(text))))
   for (const rule of rules) decisions.tokens.applyRule(ruleOf(rule))
   const sheet = new Sheet(control, without)
+  const nodes = keptNodes(sheet, control, keep)
+  const tokens = keptTokens(sheet, { decisions, rules }, choices, nowMs)
   const kept = {
-    nodes: keptNodes(sheet, control, keep),
-    tokens: keptTokens(sheet, decisions, keep, nowMs),
+    nodes,
+    tokens,
     decisions: keptDecisions(sheet, decisions),
-    rules: keptRules(sheet, control, rules, decisions),
+    rules: [...keptRules(sheet, control, rules, decisions), ...childRules({ decisions, rules }, tokens)],
   }
   const known = new Set([...sheet.items.map(({ id }) => id), ...control.nodes.map(({ name }) => name)])
   const unmatched = [...without, ...keep].filter((id) => !known.has(id))
@@ -154,22 +163,43 @@ const keptNodes = (sheet: Sheet, { nodes }: ControlJson, keep: readonly string[]
 
 const keptTokens = (
   sheet: Sheet,
-  decisions: Decisions,
-  keep: readonly string[],
+  { decisions, rules }: Review['held'],
+  { keep, isStolen }: Choices,
   nowMs: number,
 ): readonly ClusterToken[] => {
   const grants = new Map([...decisions.all()].map(({ id, grant }) => [grant?.sha256, id]))
-  return decisions.tokens
-    .list()
-    .filter((token) => !hasExpired(token, nowMs))
-    .filter(({ id, sha256, scopes, teams, note, replaces, expiresAtMs }) => {
-      const names = teams.map((team) => decisions.teams.get(team)?.name ?? team).join(', ')
-      const until = expiresAtMs === undefined ? '' : ` until ${new Date(expiresAtMs).toISOString()}`
-      const line = replaces === undefined ? '' : `, successor of ${replaces.id} with its accounts`
-      const text = `${scopes.join(', ')}${names && ` for ${names}`}${until}${line}${note && `: ${note}`}`
-      const arrivedAtMs = sheet.arrivalOf(grants.get(sha256))
-      return sheet.add({ kind: 'token', id, text, arrivedAtMs }, !scopes.includes('admin') || keep.includes(id))
-    })
+  const storedMs = new Map(childrenIn(rules).map(({ child, timeMs }) => [child.id, timeMs]))
+  const add = (token: ClusterToken, isWanted: boolean): boolean => {
+    const { id, sha256, child } = token
+    const arrivedAtMs = child === undefined ? sheet.arrivalOf(grants.get(sha256)) : storedMs.get(id)
+    return sheet.add(
+      { kind: 'token', id, parent: child?.parentId, text: tokenInWords(token, decisions), arrivedAtMs },
+      isWanted,
+    )
+  }
+  const live = decisions.tokens.list().filter((token) => !hasExpired(token, nowMs))
+  const byParent = Map.groupBy(live, ({ child }) => child?.parentId)
+  return (byParent.get(undefined) ?? []).flatMap((token) => {
+    const isKept = add(token, !token.scopes.includes('admin') || keep.includes(token.id))
+    const children = (byParent.get(token.id) ?? []).filter((one) =>
+      add(one, isKept && (!isStolen || keep.includes(one.id))),
+    )
+    return isKept ? [token, ...children] : []
+  })
+}
+
+/**
+ * Revokes each child that does not stay, so that watchers delete its accounts. One whose parent an earlier handover has dropped
+ * is left out, which frees its place.
+ */
+const childRules = ({ decisions, rules }: Review['held'], kept: readonly ClusterToken[]): readonly StoredRule[] => {
+  const keptIds = new Set(kept.map(({ id }) => id))
+  const counting = childrenIn(rules).filter(({ child }) => decisions.tokens.get(child.id)?.child !== undefined)
+  const onePerChild = new Map(counting.map((one) => [one.child.id, one]))
+  return Array.from(onePerChild, ([id, { rule, timeMs }]) => ({
+    ...setRule({ ...rule, isRevoked: !keptIds.has(id) }),
+    timeMs,
+  }))
 }
 
 /** A watcher that is down must still learn of a revocation, so that outlasts its token by one handover. */
@@ -205,6 +235,7 @@ const keptRules = (
   const rules = new Rules()
   for (const change of changes) {
     const rule = ruleOf(change)
+    if (rule.kind === 'child') continue
     if (rule.kind === 'revoked_token' && !isRecent(decisions, rule.tokenId)) continue
     if (rule.kind !== 'revoked_token' && setsRule(change) && !isBookkeeping(change)) {
       const { origin } = readable(openEnvelope(change.bytes))

@@ -3,6 +3,7 @@ import {
   changeLink,
   delMember,
   featuresOfDecision,
+  featuresOfRule,
   GENESIS,
   inParts,
   KEY_HOLDER,
@@ -28,6 +29,7 @@ import {
   type NodeId,
   parseNodeId,
   type Result,
+  ruleOf,
   utf8,
 } from '@rollcall/protocol'
 import { isValid } from '../membership/certificate.ts'
@@ -154,7 +156,11 @@ const memberRows = async (store: Store, { certificates }: Handover): Promise<rea
 const featuresRow = async (store: Store, { decisions, rules }: Holdings): Promise<StoreOp> => {
   const row = await store.get('meta', utf8('features'))
   const stored = row && readFeaturesRow(row)
-  const used = [...decisions.flatMap(featuresOfDecision), ...(rules.length > 0 ? ['rules'] : [])]
+  const used = [
+    ...decisions.flatMap(featuresOfDecision),
+    ...rules.map(ruleOf).flatMap(featuresOfRule),
+    ...(rules.length > 0 ? ['rules'] : []),
+  ]
   return putFeatures([...new Set([...(stored?.ok ? stored.value : []), ...used])])
 }
 

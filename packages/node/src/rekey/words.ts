@@ -1,5 +1,15 @@
 /** Says in a few words what a decision or a rule does, for the review and for the log of a node. */
-import { type Decision, identityOf, type Rule, type RuleDraft, ruleOf, setsRule, tokenIdOf } from '@rollcall/protocol'
+import type { ClusterToken, Decisions } from '@rollcall/core'
+import {
+  type Decision,
+  formatSelection,
+  identityOf,
+  type Rule,
+  type RuleDraft,
+  ruleOf,
+  setsRule,
+  tokenIdOf,
+} from '@rollcall/protocol'
 
 const SUBJECTS_SHOWN = 3
 const NOUNS: Readonly<Record<string, string>> = { remove: 'removal', ban: 'ban', unban: 'end of the ban' }
@@ -12,6 +22,22 @@ export const decisionInWords = ({ kind, subjects, grant, tokenId, team }: Decisi
   if (subjects.length === 0) return `a ${kind}`
   const more = subjects.length > SUBJECTS_SHOWN ? ` and ${subjects.length - SUBJECTS_SHOWN} more` : ''
   return `the ${NOUNS[kind]} of ${subjects.slice(0, SUBJECTS_SHOWN).join(', ')}${more}`
+}
+
+export const tokenInWords = (token: ClusterToken, decisions: Decisions): string => {
+  const { scopes, teams, tools, note, replaces, child, expiresAtMs } = token
+  const names = teams.map((team) => decisions.teams.get(team)?.name ?? team).join(', ')
+  return [
+    child && `child of ${child.parentId}: `,
+    scopes.join(', '),
+    tools && ` only ${formatSelection(tools)}`,
+    names && ` for ${names}`,
+    expiresAtMs && ` until ${new Date(expiresAtMs).toISOString()}`,
+    replaces && `, successor of ${replaces.id} with its accounts`,
+    note && `: ${note}`,
+  ]
+    .filter(Boolean)
+    .join('')
 }
 
 export const ruleInWords = (change: RuleDraft): string => {

@@ -92,6 +92,9 @@ export class ClusterService implements Cluster {
     this.teams = teams
     this.policy = init.policy
     this.tokens = {
+      admit: (child, nowMs) => tokens.admit(child, nowMs),
+      childrenOf: (...ids) => tokens.childrenOf(...ids),
+      revocationOf: (id) => tokens.revocationOf(id),
       find: (sha256) => tokens.find(sha256),
       get: (id) => tokens.get(id),
       isRevoked: (id) => init.peers.decisions.isRevoked(id),

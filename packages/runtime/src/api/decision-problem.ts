@@ -1,4 +1,4 @@
-import { type RegistryState, revocationProblem } from '@rollcall/core'
+import { featureProblem, featuresOfDecision, type RegistryState, revocationProblem } from '@rollcall/core'
 import {
   type Failure,
   fail,
@@ -26,6 +26,12 @@ export const problemOfDecision = (
     return fail('clock_skew', 'the decision is dated in the future: correct the clock of the machine that signed it')
   if (decision.rekey !== undefined)
     return fail('validation_failed', 'a node takes a new cluster key only at its start, from a handover file')
+  const about = decision.tokenId ?? decision.grant?.replaces?.id
+  // Decisions are kept for good, and there are too many children for that.
+  if (about !== undefined && tokens.get(about)?.child !== undefined)
+    return fail('validation_failed', `the token ${about} is a child, which no decision revokes or replaces`, {
+      child: true,
+    })
   if (decision.tokenId !== undefined) return revocationProblem(tokens, decision.tokenId)
   if (decision.grant === undefined)
     return decisions.aboutSubjects < LIMITS.decisionsMax
@@ -34,6 +40,12 @@ export const problemOfDecision = (
   const replaced = decision.grant.replaces?.id
   if (replaced !== undefined && tokens.isRevoked(replaced))
     return fail('not_found', `the token ${replaced} was revoked, so it cannot be replaced`)
+  const features = featuresOfDecision(decision)
+  // Until then, it may not know all members.
+  if (features.length > 0 && !state.ready)
+    return fail('node_not_ready', 'this node has not yet synced with the cluster; the token was not created')
+  const unavailable = featureProblem(state, features)
+  if (unavailable !== undefined) return unavailable
   return tokens.size < LIMITS.tokensMax
     ? undefined
     : fail(

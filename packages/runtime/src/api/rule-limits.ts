@@ -7,7 +7,8 @@ const full = (who: string, max: number): Failure =>
 
 export const excessOf = ({ rules }: RegistryState, drafts: readonly RuleDraft[]): Failure | undefined => {
   const { rulesMax, reserve, ofTeamMax, ofServiceMax, accountsMax } = RULE_LIMITS
-  const added = drafts.filter((draft) => rules.merged(draft) === undefined)
+  // A child has got its place from `ClusterTokens.admit`.
+  const added = drafts.filter((draft) => draft.kind !== 'child' && rules.merged(draft) === undefined)
   if (added.length === 0) return undefined
   if (added.some(({ kind }) => kind === 'account'))
     return rules.countOfKind('account') < accountsMax ? undefined : full('the accounts of callers', accountsMax)

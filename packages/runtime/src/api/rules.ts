@@ -143,7 +143,10 @@ export class RuleService implements RuleBook {
     const { state, clock, signer } = this.#init
     const { ids, latestMs } = state.rules.predecessors(draft)
     const timeMs = Math.max(Math.floor(clock.wallMs()), latestMs + 1, beforeMs + 1)
-    return decodeRule(signRule(signer, { ...draft, timeMs }, ids))
+    const rule = ruleOf(draft)
+    // After a partition, another child can live in the same place.
+    const replaces = rule.kind === 'child' && rule.isRevoked ? [] : ids
+    return decodeRule(signRule(signer, { ...draft, timeMs }, replaces))
   }
 
   excessOf(drafts: readonly RuleDraft[]): Failure | undefined {

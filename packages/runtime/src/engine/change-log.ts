@@ -61,6 +61,8 @@ const ROW_BYTES_MAX = 16 * 1024
 const ANSWER_BYTES_MAX = ANSWER_BYTES + 2 * ROW_BYTES_MAX
 const ROWS_MAX = 1_000
 
+const MARKS_MAX = 16
+
 export class ChangeLog {
   readonly #init: ChangeLogInit
   /** Only operators ask for the entries of a token, and readers must not hold them up. */
@@ -156,7 +158,9 @@ export class ChangeLog {
 
   async #scan(filter: ChangeFilter, endMs: number): Promise<Found> {
     const { store, clock } = this.#init
-    const marks = (filter.registeredBy === undefined ? [CHANGE_KIND] : this.#actorsOf(filter.registeredBy)).map(utf8)
+    const actors = filter.registeredBy === undefined ? undefined : this.#actorsOf(filter.registeredBy)
+    // Looking for each child of a parent would take longer than decoding every change.
+    const marks = (actors === undefined || actors.size > MARKS_MAX ? [CHANGE_KIND] : [...actors]).map(utf8)
     const newest = new NewestRows(filter.limit, ANSWER_BYTES)
     let read = 0
     let oldest: Uint8Array | undefined
@@ -172,7 +176,7 @@ export class ChangeLog {
       const { fact } = link.value
       if (fact.atMs < filter.sinceMs || newest.isCompleteAt(fact.atMs)) break
       const isWanted = timeOfChange(fact) >= filter.sinceMs
-      if (isWanted && this.#matches(link.value, filter)) newest.add(row, timeOfChange(fact))
+      if (isWanted && this.#matches(link.value, filter, actors)) newest.add(row, timeOfChange(fact))
     }
     return {
       rows: newest.rows,
@@ -185,28 +189,31 @@ export class ChangeLog {
     const link = readLinkRow(oldest)
     if (registeredBy === undefined || !link.ok || link.value.number === 1) return false
     const { tokens } = this.#init.state.decisions
-    const createdAtMs = this.#actorsOf(registeredBy).map((one) => tokens.get(tokenIdIn(one) ?? '')?.createdAtMs ?? 0)
+    const createdAtMs = Array.from(
+      this.#actorsOf(registeredBy),
+      (one) => tokens.get(tokenIdIn(one) ?? '')?.createdAtMs ?? 0,
+    )
     return link.value.fact.atMs > Math.max(sinceMs, Math.min(...createdAtMs))
   }
 
-  /** A token has the instances of those that it has replaced. */
-  #actorsOf(subject: string): readonly string[] {
+  /** A token has the instances of those that it has replaced, and of the children of all these. */
+  #actorsOf(subject: string): ReadonlySet<string> {
+    const { tokens } = this.#init.state.decisions
     const id = tokenIdIn(subject)
-    const ids = id === undefined ? undefined : this.#init.state.decisions.tokens.withPredecessors(id)
-    return ids?.map((one) => TOKEN_SUBJECT + one) ?? [subject]
+    if (id === undefined) return new Set([subject])
+    const line = tokens.withPredecessors(id)
+    const children = tokens.childrenOf(...line).map((child) => child.id)
+    return new Set([...line, ...children].map((one) => TOKEN_SUBJECT + one))
   }
 
-  #matches(link: AuditLink, { team, name, registeredBy }: ChangeFilter): boolean {
+  #matches(link: AuditLink, { team, name }: ChangeFilter, actors: ReadonlySet<string> | undefined): boolean {
     const [change, { fact }] = [link.change && this.#withTeam(link.change, team), link]
     if (change === undefined || (team !== undefined && change.team !== team)) return false
     // The removal of a team ends each of its services.
     const isOfWholeTeam = team !== undefined && change.name === team
     if (name !== undefined && !isOfWholeTeam && !isSameName(change.name ?? '', name)) return false
-    if (registeredBy === undefined) return true
-    return (
-      this.#actorsOf(registeredBy).includes(change.actor.subject) &&
-      keepsRegistered(this.#init.state, change, fact.changedAtMs)
-    )
+    if (actors === undefined) return true
+    return actors.has(change.actor.subject) && keepsRegistered(this.#init.state, change, fact.changedAtMs)
   }
 
   /** A policy file sets the rules of a new team before the team exists, so their records have TEAM/NAME and no id. */

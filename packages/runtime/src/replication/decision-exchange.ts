@@ -69,7 +69,10 @@ export class DecisionExchange {
 
   /** Returns true from the moment at which a revocation is verified, also if it cannot be stored (P4). */
   isRevoked(tokenId: string): boolean {
-    return this.#revoked.has(tokenId) || this.#init.state.decisions.tokens.isRevoked(tokenId)
+    const { tokens } = this.#init.state.decisions
+    if (this.#revoked.has(tokenId) || tokens.isRevoked(tokenId)) return true
+    const parentId = tokens.get(tokenId)?.child?.parentId
+    return parentId !== undefined && this.#revoked.has(parentId)
   }
 
   /**

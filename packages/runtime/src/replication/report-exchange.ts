@@ -7,6 +7,7 @@ import {
   isPrivate,
   type Log,
   type Mesh,
+  mayBeServed,
   type RegistryInput,
   type RegistryState,
 } from '@rollcall/core'
@@ -85,11 +86,9 @@ export class ReportExchange {
     }
   }
 
-  /** An older program would skip the policy, and show to anyone what it learns (P10). */
   serves(peer: NodeId): boolean {
-    const { usedFeatures, members } = this.#init.state
-    if (!usedFeatures.has('policy')) return true
-    return (this.#supported.get(peer) ?? members.get(peer)?.supported)?.includes('policy') === true
+    const { state } = this.#init
+    return mayBeServed(state, this.#supported.get(peer) ?? state.members.get(peer)?.supported)
   }
 
   disconnected(peer: NodeId): void {

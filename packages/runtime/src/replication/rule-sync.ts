@@ -18,6 +18,7 @@ import {
   type RegistryState,
 } from '@rollcall/core'
 import {
+  CHILD_LIMITS,
   decodeRule,
   decodeWith,
   type EntityId,
@@ -52,7 +53,12 @@ const ANSWER_BYTES = 256 * 1024
 const ANSWER_BYTES_MAX: number = ANSWER_BYTES + LIMITS.gossipBytesMax + 1024
 /** Both sides of a partition can reach the limit, so a node takes more from peers than from callers. */
 const CHANGES_MAX: number =
-  4 * (RULE_LIMITS.rulesMax + RULE_LIMITS.reserve + RULE_LIMITS.accountsMax + RULE_LIMITS.recordsMax)
+  4 *
+  (RULE_LIMITS.rulesMax +
+    RULE_LIMITS.reserve +
+    RULE_LIMITS.accountsMax +
+    RULE_LIMITS.recordsMax +
+    2 * CHILD_LIMITS.placesMax)
 const ROUNDS_MAX = 2_000
 
 /** Empty without rules, so that it equals that of a node which knows none. */
@@ -159,7 +165,8 @@ export class RuleSync {
     const { state, clusterKey, signatures, submit } = this.#init
     if (state.rules.items.count >= CHANGES_MAX) throw new Error('this node has too many rules')
     const verified = await Promise.all(rules.map((rule) => signatures.verifyAll(ruleChecks(clusterKey, rule))))
-    if (verified.includes(false)) throw new Error('a rule is not signed by a node of this cluster')
+    if (verified.includes(false))
+      throw new Error('a rule is not signed by a node of this cluster, or a child not by its parent')
     if (!submit({ type: 'rules', rules }) || !(await this.#isStored())) throw new Error('the rules were not stored')
   }
 

@@ -20,8 +20,11 @@ export class TokenUse {
     this.#clock = clock
   }
 
-  note(token: ClusterToken): void {
+  /** A child that ends with its parent counts as a use of that parent, so that one warning stands for all of them. */
+  note(used: ClusterToken): void {
     const nowMs = this.#clock.wallMs()
+    const parent = used.child && this.#state.decisions.tokens.get(used.child.parentId)
+    const token = parent !== undefined && parent.expiresAtMs === used.expiresAtMs ? parent : used
     if (expiresSoon(token, nowMs)) this.#seenMs.set(token, nowMs)
   }
 

@@ -42,7 +42,18 @@ export interface Cluster {
   /** Waits a moment for the connected nodes to store all decisions that this node has. */
   confirmation(): Promise<Confirmation>
   readonly policy: ClusterPolicy
-  readonly tokens: Pick<ClusterTokens, 'find' | 'get' | 'isRevoked' | 'list' | 'successorsOf' | 'withPredecessors'> & {
+  readonly tokens: Pick<
+    ClusterTokens,
+    | 'admit'
+    | 'childrenOf'
+    | 'revocationOf'
+    | 'find'
+    | 'get'
+    | 'isRevoked'
+    | 'list'
+    | 'successorsOf'
+    | 'withPredecessors'
+  > & {
     /** Notes that a request had this token, so that the node warns before it expires. */
     noteUse(token: ClusterToken): void
     /** Returns the tokens that expire soon, and that this node or a connected one has seen lately. */

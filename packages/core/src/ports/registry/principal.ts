@@ -1,5 +1,5 @@
 import type { DeveloperId, Failure, Scope, Selection } from '@rollcall/protocol'
-import { fail } from '@rollcall/protocol'
+import { fail, impliesScope } from '@rollcall/protocol'
 
 /** The caller of the registry. */
 export interface Principal {
@@ -41,8 +41,7 @@ export const CLUSTER_KEY_HOLDER: Principal = holder({
   hasClusterKey: true,
 })
 
-export const allows = ({ scopes }: Principal, scope: Scope): boolean =>
-  scopes.includes(scope) || scopes.includes('admin')
+export const allows = ({ scopes }: Principal, scope: Scope): boolean => impliesScope(scopes, scope)
 
 export const isOperator = (principal: Principal): boolean =>
   principal.hasClusterKey === true || allows(principal, 'admin')
