@@ -339,6 +339,23 @@ test('an admin revokes a token after a question', { skip }, async () => {
   assert.equal(await status(), 401)
 })
 
+test('a child is listed below its parent with its tools, and the question counts it', { skip }, async () => {
+  const parent = await cluster.mint('--scope search,call,mint --handle support --note team-lead')
+  await cluster.mint('--scope search --note portal')
+  const line = 'team token support --note triage-agent --tools payments/ledger:lookup,payments/vault'
+  assert.equal((await cluster.command(line, { ROLLCALL_TOKEN: parent })).code, 0)
+  const page = await open('admin', '/teams')
+  const rows = region(page, 'Tokens').getByRole('row')
+  await rows
+    .nth(3)
+    .filter({ hasText: /triage-agent.*created by.*only payments\/ledger:lookup, payments\/vault/ })
+    .waitFor()
+  await button(rows.nth(2), /^Revoke/).click()
+  await page.getByText('This also ends 1 token that it has created.').waitFor()
+  await answer(page, 'Revoke it')
+  await rows.filter({ hasText: 'triage-agent' }).waitFor({ state: 'detached' })
+})
+
 test('a revocation names the instances that still get requests, and takes them out of routing', { skip }, async () => {
   const token = await cluster.mint('--scope register --note leaver')
   const client = new RollcallClient({ registries: [url], signer: new ZyndAgent('payroll').signer, token })

@@ -16,6 +16,7 @@ const VENDOR = {
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
   '@rollcall/utils/editors': '/dashboard/editors.js',
   '@rollcall/utils/service-use': '/dashboard/service-use-words.js',
+  '@rollcall/utils/under-parents': '/dashboard/under-parents.js',
   'eventsource-parser': '/dashboard/eventsource-parser.js',
   oauth4webapi: '/dashboard/oauth4webapi.js',
 } as const

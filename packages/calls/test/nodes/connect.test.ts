@@ -227,9 +227,9 @@ test('--write follows a link to the file, keeps its mode, and names a context', 
   )
 })
 
-test('whoami shows that the token of an editor is set, without printing it', async () => {
+test('whoami shows what the token of an editor may do, without printing it', async () => {
   const { stdout } = await cluster.command('whoami', { ROLLCALL_TOKEN: token })
-  assert.match(stdout, /^token +is set, but not checked/)
+  assert.match(stdout, /^token +[0-9a-f]{12}, which may .*call/)
   assert.ok(!stdout.includes(token))
 })
 

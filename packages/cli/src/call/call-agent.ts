@@ -1,22 +1,20 @@
 /** Gives a callable agent a task, and follows that to its end. At a terminal, it asks the user the agent's questions. */
 import type { CallToolResult } from '@modelcontextprotocol/client'
-import { pause, RollcallError, type ServiceDetail, systemClock } from '@rollcall/client'
-import { routableOrAll } from '@rollcall/core'
-import {
-  AGENT_TOOL,
-  type CallProgress,
-  type CallResult,
-  isJsonObject,
-  isOpenTask,
-  type JsonObject,
-  objectText,
-  taskIn,
-} from '@rollcall/protocol'
+import { pause, RollcallError, systemClock } from '@rollcall/client'
+import { AGENT_TOOL, type CallProgress, type CallResult, isOpenTask, objectText, taskIn } from '@rollcall/protocol'
 import { answerTo, canAsk } from '../output/confirm.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { askNode } from './through-node.ts'
 import { print } from './tool-result.ts'
+
+export interface Agent {
+  /** The id or the name of its service. */
+  readonly service: string
+  /** Names it in messages. */
+  readonly title: string
+  readonly skills: readonly string[]
+}
 
 export interface AgentCall {
   /** A message; or with `data`, perhaps the name of a skill. */
@@ -44,11 +42,11 @@ const ENDS: Readonly<Record<string, string>> = {
 
 export const callAgent = async (
   context: Context,
-  service: ServiceDetail,
+  { service, title, skills }: Agent,
   asked: AgentCall,
   signal: AbortSignal,
 ): Promise<void> => {
-  const first = await firstCallOf(context, service, asked)
+  const first = firstCallOf(skills, asked)
   let heard = ''
   const onProgress = ({ message = '' }: CallProgress): string => {
     heard = (heard + message).slice(-HEARD_CHARS_MAX)
@@ -88,7 +86,7 @@ export const callAgent = async (
         context.warn(`the task ${handle} could not be canceled`),
       )
     else if (handle !== undefined && !SETTLED.includes(Object(error).code))
-      context.note(`the task may go on; to wait for it: rollcall call ${service.title} --task ${handle}`)
+      context.note(`the task may go on; to wait for it: rollcall call ${title} --task ${handle}`)
     throw error
   }
 }
@@ -124,13 +122,10 @@ const show = (context: Context, { value, text }: CallResult, heard: string): Pro
 }
 
 /** A message goes to the agent as a whole, so any of its skills will do. */
-const firstCallOf = async (
-  context: Context,
-  { instances }: ServiceDetail,
+const firstCallOf = (
+  skills: readonly string[],
   { text, skill, data, task, cancel }: AgentCall,
-): Promise<{ readonly name: string; readonly arguments: string }> => {
-  const { tools } = await context.client().read(`/v1/tools/${routableOrAll(instances)[0]?.entity_id}`)
-  const skills = (Array.isArray(tools) ? tools : []).filter(isJsonObject).map((tool: JsonObject) => String(tool.name))
+): { readonly name: string; readonly arguments: string } => {
   // Without a message, a skill is called like any tool.
   const asTool = text === undefined ? skill : data && skills.find((one) => one === text && skill === undefined)
   if (asTool && task === undefined) return { name: asTool, arguments: data ?? '{}' }

@@ -1,5 +1,5 @@
 /** Calls a tool of a callable service: the node passes the call to its watcher. */
-import type { ServiceDetail } from '@rollcall/client'
+import { RollcallError } from '@rollcall/client'
 import {
   type CallProgress,
   type CallResult,
@@ -15,9 +15,10 @@ import type { ToolCall } from './call-tool.ts'
 import { send } from './send.ts'
 import { progressText, showResult } from './tool-result.ts'
 
+/** @param service its id, or its name. */
 export const callThroughNode = async (
   context: Context,
-  service: ServiceDetail,
+  service: string,
   tool: ToolCall,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -32,22 +33,25 @@ export const callThroughNode = async (
 /** Prints the progress, and returns the result. @throws CommandError */
 export const askNode = async (
   context: Context,
-  service: ServiceDetail,
+  service: string,
   tool: Pick<ToolCall, 'name' | 'arguments'>,
   signal: AbortSignal,
   inWords: (progress: CallProgress) => string,
 ): Promise<CallResult> => {
   // A read may try all nodes, and a call only one.
   const client = context.client()
-  await client.service(service.service_id, { limit: 1 })
+  await client.service(service, { limit: 1 }).catch((error: unknown) => {
+    // A node that refuses the read has answered, and the token may still call.
+    if (!(error instanceof RollcallError && (error.http === 403 || error.http === 404))) throw error
+  })
   const url = `${client.registry}/v1/calls`
-  const target = { id: service.service_id, name: 'the node', url, root: url, isRelayed: false }
+  const target = { id: service, name: 'the node', url, root: url, isRelayed: false }
   const token = await context.currentToken(url)
   const headers = {
     'content-type': 'application/json',
     ...(token && { authorization: `Bearer ${withoutTeamKey(token)}` }),
   }
-  const asked = JSON.stringify({ id: `${service.service_id}:${tool.name}`, stream: true })
+  const asked = JSON.stringify({ id: `${service}:${tool.name}`, stream: true })
   const body = withTextAt(asked, ['arguments'], tool.arguments)
   const response = await send({ context, target, headers, signal }, { url, method: 'POST', body })
   const result = await readCallAnswer(textOf(response.body), (progress) => context.note(inWords(progress)))

@@ -19,7 +19,10 @@ interface Options extends DataOptions {
 export const backup = (command: Command) => {
   withTokenOption(withDataOptions(command.description('back up a node to a file')))
     .argument('<file>', 'file to write, readable only by its owner')
-    .option('--online', 'back up the running node at --registry, without its key; needs an admin token')
+    .option(
+      '--online',
+      'back up the running node at --registry, without its key; needs a token with the scope backup or admin',
+    )
     .option('--force', 'overwrite an existing file')
   return async (context: Context, text: string, options: Options): Promise<undefined> => {
     const file = context.path(text, 'the backup file')
@@ -29,7 +32,11 @@ export const backup = (command: Command) => {
         const folder = await dataFolder(context, options)
         return context.progress(`backing up ${folder}`, makeBackup(folder, file, overwrite))
       }
-      const token = await adminToken(context, 'A backup of a running node')
+      const token = await adminToken(
+        context,
+        'A backup of a running node',
+        'an admin token, or one with the scope backup',
+      )
       const [registry = ''] = context.registries.urls
       return context.progress(`backing up ${registry}`, saveBackup(bytesFrom(registry, token), file, overwrite))
     })

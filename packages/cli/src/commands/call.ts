@@ -9,6 +9,7 @@ import type { ToolCall } from '../call/call-tool.ts'
 import { argumentsIn, readData } from '../call/data.ts'
 import { findTarget, isPath, urlOf } from '../call/target.ts'
 import { divideToolId } from '../call/tool-id.ts'
+import { mayOnlyCall } from '../credentials/own-token.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
@@ -56,7 +57,14 @@ export const call = (command: Command) => {
       return { name, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
     }
     const given = what === undefined || isPath(what) ? undefined : toolCallOf(what)
-    const { named, text, tool } = await calleeOf(context, first, what)
+    const [lookUp] = await Promise.allSettled([calleeOf(context, first, what)])
+    if (lookUp.status === 'rejected') {
+      if (options.direct || !(await mayOnlyCall(context, lookUp.reason))) throw lookUp.reason
+      const { callOwnTool } = await import('../call/own-tools.ts')
+      const own = { first, what, data, task: options.task, cancel: options.cancel }
+      return void (await cancelable(context, options.timeout, (signal) => callOwnTool(context, own, signal)))
+    }
+    const { named, text, tool } = lookUp.value
     const toolCall = tool === undefined ? given : toolCallOf(tool)
     const isForNode = (toolCall ?? options.task) !== undefined && !options.direct
     const service = (isForNode ? await callableTwinOf(context, named) : undefined) ?? named.service
@@ -79,9 +87,19 @@ export const call = (command: Command) => {
         context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
       return void (await cancelable(context, options.timeout, async (signal) => {
         if (toolCall !== undefined && !isForAgent)
-          return (await import('../call/through-node.ts')).callThroughNode(context, service, toolCall, signal)
+          return (await import('../call/through-node.ts')).callThroughNode(
+            context,
+            service.service_id,
+            toolCall,
+            signal,
+          )
         const asked = { text: what, skill: tool, data: data && argumentsIn(data), task, cancel }
-        return (await import('../call/call-agent.ts')).callAgent(context, service, asked, signal)
+        const agent = {
+          service: service.service_id,
+          title: service.title ?? text,
+          skills: await skillsOf(context, service),
+        }
+        return (await import('../call/call-agent.ts')).callAgent(context, agent, asked, signal)
       }))
     }
     if (isForAgent) context.note('without a message, this is a plain HTTP request; to give the agent a task, add one')
@@ -103,6 +121,11 @@ export const call = (command: Command) => {
       )
     })
   }
+}
+
+const skillsOf = async (context: Context, { instances }: ServiceDetail): Promise<readonly string[]> => {
+  const { tools } = await context.client().read(`/v1/tools/${routableOrAll(instances)[0]?.entity_id}`)
+  return (Array.isArray(tools) ? tools : []).filter(isJsonObject).map(({ name }) => String(name))
 }
 
 /** An agent that has registered itself first holds the bare name, and its watcher offers it as another service. */

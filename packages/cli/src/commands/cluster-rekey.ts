@@ -39,8 +39,15 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
       'leave out this node, token, team, ban, policy or rule of the review; repeatable',
       collect,
     )
-    .option('--keep <id>', 'keep this admin token, or a node that is no longer listed; repeatable', collect)
-    .option('--stolen', 'make nodes discard all that the review has not seen, also restrictions')
+    .option(
+      '--keep <id>',
+      'keep this admin token, a node that is no longer listed, or with --stolen a child; repeatable',
+      collect,
+    )
+    .option(
+      '--stolen',
+      'make nodes discard all that the review has not seen, also restrictions, and keep only the children in --keep',
+    )
     .option('--team-tokens <file>', 'if the old key is lost: whole tokens of the teams, which contain their keys')
     .option('--all', 'show every line of the review')
   return async (context, options) => {
@@ -48,7 +55,7 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
     const teamTokens = readTeamTokens(context, options.teamTokens)
     const { control, recent, oldKey } = await context.progress('reviewing', readCluster(context, options))
     const choices = { without: (options.without ?? []).flatMap(words), keep: (options.keep ?? []).flatMap(words) }
-    const review = node.reviewOf(control, choices, context.nowMs())
+    const review = node.reviewOf(control, { ...choices, isStolen: options.stolen === true }, context.nowMs())
     requireSound(review)
     const { seeds, missing } = node.findTeamSeeds(review, (team) => [
       ...(oldKey ? [oldKey.teamSeed(team)] : []),
@@ -161,6 +168,9 @@ const adviceOn = ({ items, kept, held }: Review): readonly string[] => [
     ({ kind, id, isKept }) => kind === 'token' && !isKept && held.decisions.tokens.get(id)?.scopes.includes('admin'),
   )
     ? ['Admin tokens are left out, unless you pass --keep ID.']
+    : []),
+  ...(items.some(({ id, isKept }) => !isKept && held.decisions.tokens.get(id)?.child !== undefined)
+    ? ['A child is left out with its parent. With --stolen, it stays only if you pass --keep ID.']
     : []),
   ...(held.decisions.policies.current.length > 0 && !kept.decisions.some(({ policy }) => policy !== undefined)
     ? ['NO POLICY IS KEPT. Each node will follow its own settings until you apply one.']

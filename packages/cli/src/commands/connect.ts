@@ -1,4 +1,5 @@
 /** `rollcall connect`: prints the entry with which an editor reaches the tools of a cluster, or writes one into its file. */
+
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, nearestName, objectAt, quoteText } from '@rollcall/protocol'
 import {
@@ -14,6 +15,7 @@ import {
 } from '@rollcall/utils/editors'
 import { Argument, type Command, InvalidArgumentError } from 'commander'
 import { ownCommandLine } from '../bridge/own-command.ts'
+import { mayOnlyCall } from '../credentials/own-token.ts'
 import { loginFileOf, readLogins } from '../login/login-file.ts'
 import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
@@ -188,8 +190,11 @@ const findOffered = async (context: Context, text: string, { by }: Access): Prom
     const [, team, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? []
     // Only the editor logs in, so this command may not read.
     const isHidden = by === 'login' && error instanceof RollcallError && error.code === 'unauthenticated'
-    if (!isHidden || team === undefined || name === undefined) throw error
-    context.warn(`${text} is not checked, because this command has no token`)
+    if (team === undefined || name === undefined) throw error
+    if (isHidden) context.warn(`${text} is not checked, because this command has no token`)
+    else if (await mayOnlyCall(context, error))
+      await context.client().read(`/v1/tools?${new URLSearchParams({ service: text })}`)
+    else throw error
     return { team, name, given: undefined }
   }
   const { developer_handle: team, name, instances, calls } = service

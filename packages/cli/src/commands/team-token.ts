@@ -1,8 +1,9 @@
-import { formatTeamToken, type Scope } from '@rollcall/protocol'
+import { formatTeamToken, parseTeamToken, type Scope, type Selection } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { mintClusterToken } from '../credentials/cluster-tokens.ts'
+import { mintClusterToken, notesOn } from '../credentials/new-token.ts'
+import { findParent, type Parent } from '../credentials/parent.ts'
 import { findTeam, type TeamKeyOptions, teamKey, withTeamName } from '../credentials/teams.ts'
-import { lifetimeMs, scopeOption } from '../credentials/token-options.ts'
+import { lifetimeMs, limitedScopes, scopeOption, toolsOption } from '../credentials/token-options.ts'
 import { withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -10,43 +11,93 @@ import { UsageError } from '../program/failure.ts'
 interface Options extends TeamKeyOptions {
   readonly note: string
   readonly scope?: readonly Scope[]
+  readonly tools?: Selection
   readonly expires?: number
   /** False with --no-key. */
   readonly key?: boolean
 }
 
-const SCOPES: readonly Scope[] = ['search', 'register', 'call']
+/** The team by its id or its name, and its key if the new token gets it. */
+interface ForTeam {
+  readonly team: string
+  readonly seed: Uint8Array | undefined
+}
+
+const USUAL_SCOPES: readonly Scope[] = ['search', 'register', 'call']
 
 /** `rollcall team token`: prints the one text that a person or a watcher of a team needs. */
 export const teamToken = (command: Command) => {
-  withDataOptions(withTeamName(command.description('create a token of a team; it is shown only once')))
+  withDataOptions(
+    withTeamName(
+      command.description('create a token of a team, with the cluster key or a parent token; it is shown only once'),
+    ),
+  )
     .option('--note <text>', 'who or what has the token; the audit log shows it', '')
-    .option('--expires <time>', 'lifetime, such as 12h or 90d (default: until revoked)', lifetimeMs)
-    .addOption(scopeOption(SCOPES, 'Default: all three'))
+    .option(
+      '--expires <time>',
+      'lifetime, such as 12h or 90d (default: until revoked, and 90d for the child of a parent)',
+      lifetimeMs,
+    )
+    .addOption(scopeOption([...USUAL_SCOPES, 'mint'], 'Default: the first three'))
+    .addOption(toolsOption())
     .option('--no-key', 'leave out the key of the team, for a deployment that has the secret of one service')
     .option('--from-key <file>', 'key of a team that was created with --from-key')
   return async (context: Context, name: string, options: Options): Promise<undefined> => {
-    const { scope: scopes = SCOPES, note, expires } = options
-    const { id: keyId, seed } = await teamKey(context, name, options)
-    const { developer_id: teamId } = await findTeam(context, name)
-    const hasKey = options.key !== false && scopes.includes('register')
-    if (keyId !== teamId && options.fromKey !== undefined)
-      throw new UsageError(`${options.fromKey} is not the key of the team ${name}.`)
-    if (keyId !== teamId && hasKey)
-      throw new UsageError(
-        `the team ${name} was created from a key file: pass it as --from-key, or pass --no-key. If the cluster key was replaced without the key of this team, \`rollcall cluster rekey --team-tokens FILE\` adds it.`,
-      )
-    const minted = await mintClusterToken(context, options, { scopes, teams: [teamId], lifetimeMs: expires, note })
-    const token = hasKey ? formatTeamToken({ token: minted.token, team: name, seed }) : minted.token
+    const { note, expires, tools } = options
+    const given = tools === undefined ? options.scope : limitedScopes(options.scope)
+    const parent = await findParent(context, options, given?.includes('mint') === true)
+    const scopes = given ?? usualScopesUnder(parent)
+    const wantsKey = options.key !== false && scopes.includes('register')
+    const { team, seed } = parent
+      ? ofParent(context, parent, name, wantsKey)
+      : await ofClusterKey(context, name, options, wantsKey)
+    const minted = await mintClusterToken(context, parent ?? options, {
+      scopes,
+      teams: [team],
+      lifetimeMs: expires,
+      note,
+      tools,
+    })
+    const token = seed === undefined ? minted.token : formatTeamToken({ token: minted.token, team: name, seed })
     const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
     await context.secret({
-      json: { ...minted, token, team: name, has_key: hasKey },
+      json: { ...minted, token, team: name, has_key: seed !== undefined },
       quiet: [token],
       human: [token],
       notes: [
         `token ${minted.id} may ${scopes.join(', ')} for ${name}${until}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
+        ...notesOn(minted),
         ...(note === '' ? ['it has no --note, so the audit log will show only its id'] : []),
       ],
     })
   }
+}
+
+const usualScopesUnder = (parent: Parent | undefined): readonly Scope[] => {
+  const held = parent?.rights.scopes ?? ['admin']
+  const scopes = USUAL_SCOPES.filter((scope) => held.includes(scope) || held.includes('admin'))
+  if (scopes.length === 0)
+    throw new UsageError(`the parent has none of the scopes ${USUAL_SCOPES.join(', ')} to pass on.`)
+  return scopes
+}
+
+const ofClusterKey = async (context: Context, name: string, options: Options, wantsKey: boolean): Promise<ForTeam> => {
+  const { id: keyId, seed } = await teamKey(context, name, options)
+  const { developer_id: teamId } = await findTeam(context, name)
+  if (keyId !== teamId && options.fromKey !== undefined)
+    throw new UsageError(`${options.fromKey} is not the key of the team ${name}.`)
+  if (keyId !== teamId && wantsKey)
+    throw new UsageError(
+      `the team ${name} was created from a key file: pass it as --from-key, or pass --no-key. If the cluster key was replaced without the key of this team, \`rollcall cluster rekey --team-tokens FILE\` adds it.`,
+    )
+  return { team: teamId, seed: wantsKey ? seed : undefined }
+}
+
+/** A parent can pass on only the key that its own text has. */
+const ofParent = (context: Context, { token }: Parent, name: string, wantsKey: boolean): ForTeam => {
+  const parsed = parseTeamToken(token)
+  const seed = wantsKey && parsed.ok && parsed.value?.team === name ? parsed.value.seed : undefined
+  if (wantsKey && seed === undefined)
+    context.warn(`the parent lacks the key of ${name}, so the new token cannot create services; --no-key silences this`)
+  return { team: name, seed }
 }

@@ -1,4 +1,5 @@
-import { isJsonObject, type JsonObject } from '@rollcall/protocol'
+import type { TokenJson } from '@rollcall/answers'
+import { underParents } from '@rollcall/utils'
 import type { Command } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { listClusterTokens } from '../credentials/cluster-tokens.ts'
@@ -31,39 +32,30 @@ export const tokenList = (command: Command) => {
   }
 }
 
-const clusterViews = (context: Context, tokens: readonly JsonObject[]): Views => {
-  const rows = tokens.map(
-    ({
-      id,
-      scopes,
-      teams,
-      created_at: created,
-      expires_at: expires,
-      expires_soon: isSoon,
-      replaced_by: successor,
-      note,
-    }) => {
-      const names = (Array.isArray(teams) ? teams : [])
-        .filter(isJsonObject)
-        .map((team) => team.handle ?? team.developer_id)
-      const hasEnded = typeof expires === 'string' && Date.parse(expires) <= context.nowMs()
-      const end = hasEnded ? `${expires} (expired)` : `${expires ?? 'never'}${isSoon ? ' (expires soon)' : ''}`
-      return [
-        id,
-        scopes,
-        names.join(',') || '-',
-        created,
-        successor ? `${end}, replaced by ${successor}` : end,
-        note,
-      ].map(String)
-    },
-  )
+const clusterViews = (context: Context, tokens: readonly TokenJson[]): Views => {
+  const hasTools = tokens.some(({ tools }) => tools !== undefined)
+  const rows = underParents(tokens).map((token) => [
+    token.parent === undefined ? token.id : `└ ${token.id}`,
+    token.scopes.join(),
+    token.teams.map((team) => team.handle ?? team.developer_id).join() || '-',
+    token.created_at,
+    endOf(token, context.nowMs()),
+    token.note,
+    ...(hasTools ? [token.tools ?? '-'] : []),
+  ])
+  const titles = ['ID', 'SCOPES', 'TEAMS', 'CREATED', 'EXPIRES', 'NOTE', ...(hasTools ? ['TOOLS'] : [])]
   return {
     json: tokens,
-    quiet: tokens.map(({ id }) => String(id)),
-    human:
-      rows.length === 0
-        ? ['the cluster has no tokens']
-        : table(['ID', 'SCOPES', 'TEAMS', 'CREATED', 'EXPIRES', 'NOTE'], rows),
+    quiet: tokens.map(({ id }) => id),
+    human: rows.length === 0 ? ['the cluster has no tokens'] : table(titles, rows),
   }
+}
+
+const endOf = (
+  { expires_at: expires, expires_soon: isSoon, replaced_by: successor }: TokenJson,
+  nowMs: number,
+): string => {
+  const hasEnded = expires !== undefined && Date.parse(expires) <= nowMs
+  const end = hasEnded ? `${expires} (expired)` : `${expires ?? 'never'}${isSoon ? ' (expires soon)' : ''}`
+  return successor ? `${end}, replaced by ${successor}` : end
 }

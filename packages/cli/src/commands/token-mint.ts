@@ -1,8 +1,9 @@
-import { fitsInUrl, LIMITS, SCOPES, type Scope } from '@rollcall/protocol'
+import { fitsInUrl, LIMITS, SCOPES, type Scope, type Selection } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
-import { mintClusterToken, unprintedAdvice } from '../credentials/cluster-tokens.ts'
-import { lifetimeMs, scopeOption } from '../credentials/token-options.ts'
+import { mintClusterToken, notesOn, unprintedAdvice } from '../credentials/new-token.ts'
+import { findParent } from '../credentials/parent.ts'
+import { lifetimeMs, limitedScopes, scopeOption, toolsOption } from '../credentials/token-options.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
@@ -11,6 +12,7 @@ interface Options extends TokenFileOptions {
   readonly note: string
   readonly scope?: readonly Scope[]
   readonly handle?: readonly string[]
+  readonly tools?: Selection
   readonly expires?: number
 }
 
@@ -20,20 +22,28 @@ export const tokenMint = (command: Command) => {
     .option('--note <text>', 'purpose of the token, shown by `token list`', '')
     .addOption(scopeOption(SCOPES, 'Without --cluster, only admin (the default) and read are allowed'))
     .option('--handle <team>', 'with --cluster: handle or id of the team for which the token acts; repeatable', collect)
-    .option('--expires <time>', 'with --cluster: lifetime, such as 12h or 30d (default: until revoked)', lifetimeMs)
+    .addOption(toolsOption())
+    .option(
+      '--expires <time>',
+      'with --cluster: lifetime, such as 12h or 30d (default: until revoked, and 90d for the child of a parent)',
+      lifetimeMs,
+    )
   return async (context: Context, options: Options): Promise<undefined> => {
     await (options.cluster === true ? mintForCluster(context, options) : mintForNode(context, options))
   }
 }
 
 const mintForCluster = async (context: Context, options: Options): Promise<void> => {
-  const { scope, handle = [], expires } = options
+  const { expires, tools } = options
+  const scope = tools === undefined ? options.scope : limitedScopes(options.scope)
   if (scope === undefined) throw new UsageError(`a token of the cluster needs --scope: ${SCOPES.join(', ')}.`)
+  const parent = await findParent(context, options, scope.includes('mint'))
+  const handle = options.handle ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
   if (handle.length > 0 && scope.includes('admin'))
     throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')
   if (handle.length > LIMITS.teamsMax) throw new UsageError(`too many teams (limit ${LIMITS.teamsMax}).`)
-  const rights = { scopes: scope, teams: handle, lifetimeMs: expires, note: options.note }
-  const minted = await mintClusterToken(context, options, rights)
+  const rights = { scopes: scope, teams: handle, lifetimeMs: expires, note: options.note, tools }
+  const minted = await mintClusterToken(context, parent ?? options, rights)
   const { id, token, expires_at: expiresAt } = minted
   const isForZynd = fitsInUrl({ scopes: scope, teams: handle })
   const zyndUrl = `${context.registries.urls[0]}/t/${token}`
@@ -43,6 +53,7 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
     human: [token],
     notes: [
       `token ${id} may ${scope.join(', ')} on every node${expiresAt ? ` until ${expiresAt}` : ''}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
+      ...notesOn(minted),
       ...(isForZynd ? [`for Zynd's SDKs, which send no token: ZYND_REGISTRY_URL=${zyndUrl}`] : []),
     ],
   })
@@ -54,6 +65,7 @@ const mintForNode = async (context: Context, options: Options): Promise<void> =>
     throw new UsageError('a token of one node has the scope admin or read; pass --cluster for others.')
   if (options.handle !== undefined || options.expires !== undefined)
     throw new UsageError('--handle and --expires need --cluster.')
+  if (options.tools !== undefined) throw new UsageError('--tools needs --cluster.')
   const file = await tokenFile(context, options)
   const { mintToken } = await import('@rollcall/node/admin-tokens')
   const { token, entry } = mintToken(file, options.note, scope)

@@ -1,33 +1,28 @@
-import { CLUSTER_TOKEN_PREFIX, type DeveloperId, formatTeamToken, parseTeamToken, type Scope } from '@rollcall/protocol'
+import type { TokenJson } from '@rollcall/answers'
+import { CLUSTER_TOKEN_PREFIX, formatTeamToken, KEPT_CHILDREN_MAX, parseTeamToken } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { clusterKey } from '../credentials/cluster-key.ts'
-import { clusterTokenId, listClusterTokens, prepareClusterToken } from '../credentials/cluster-tokens.ts'
+import { clusterTokenId, listClusterTokens, liveChildrenIn } from '../credentials/cluster-tokens.ts'
+import { notesOn, prepareClusterToken } from '../credentials/new-token.ts'
+import { rightsOf } from '../credentials/own-token.ts'
 import { listTeams, type TeamKeyOptions, teamKey } from '../credentials/teams.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
 import { tokenIn } from '../credentials/token-text.ts'
 import { withDataOptions } from '../local/data-folder.ts'
+import { counted } from '../output/counted.ts'
 import { requireDone, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { collect, words } from '../program/options.ts'
 
 interface Options extends TeamKeyOptions, StrictOptions {
   readonly overlap?: number
+  readonly keep?: readonly string[]
   readonly note?: string
   readonly expires?: number
   /** False with --no-key. */
   readonly key?: boolean
-}
-
-interface Listed {
-  readonly id: string
-  readonly scopes: readonly Scope[]
-  readonly teams: readonly { readonly developer_id: DeveloperId }[]
-  readonly created_at: string
-  readonly expires_at?: string
-  readonly note: string
-  readonly first_id?: string
-  readonly replaced_by?: string
 }
 
 const OVERLAP_MS = 3_600_000
@@ -42,6 +37,11 @@ export const tokenReplace = (
     .option('--overlap <time>', 'time for which the old token stays valid, 0 after a leak (default: 1h)', durationMs)
     .option('--expires <time>', 'lifetime, such as 12h or 90d (default: as long as that of the old one)', lifetimeMs)
     .option('--note <text>', 'who or what has the token (default: the note of the old one)')
+    .option(
+      '--keep <id>',
+      'of a parent: keep only these children; repeatable (default: all, and none with --overlap 0)',
+      collect,
+    )
     .option('--no-key', 'leave out the key of the team, as `team token --no-key` does')
     .option('--from-key <file>', 'key of a team that was created with --from-key')
   withStrictOption(command)
@@ -50,7 +50,10 @@ export const tokenReplace = (
     if (overlap > OVERLAP_MS_MAX) throw new UsageError('invalid --overlap: expected at most a year.')
     const text = tokenIn(given, 'token') ?? ''
     await clusterKey(context, options)
-    const old = await findLive(context, options, clusterTokenId(text))
+    const all = await listClusterTokens(context, options)
+    const old = findLive(context, all, clusterTokenId(text))
+    const children = liveChildrenIn(all, old.id, context.nowMs())
+    const kept = keptAmong(children, options.keep?.flatMap(words) ?? (overlap === 0 ? [] : undefined))
     if (old.replaced_by !== undefined && options.expires === undefined)
       throw new UsageError(
         'an earlier successor has shortened the life of this token, so pass --expires for the new one.',
@@ -59,15 +62,26 @@ export const tokenReplace = (
     const oldEndMs = old.expires_at === undefined ? undefined : Date.parse(old.expires_at)
     const endsAtMs = Math.round(Math.min(context.nowMs() + overlap, oldEndMs ?? Number.POSITIVE_INFINITY))
     const { minted, grant } = await prepareClusterToken(context, options, {
-      scopes: old.scopes,
-      teams: old.teams.map(({ developer_id }) => developer_id),
+      ...rightsOf(old),
+      keptChildren: kept.flatMap(({ hash }) => hash ?? []),
       note: options.note ?? old.note,
       lifetimeMs: options.expires ?? (oldEndMs && oldEndMs - Date.parse(old.created_at)),
       replaces: { id: old.id, firstId: old.first_id ?? old.id, endsAtMs },
     })
+    if (kept.length < children.length)
+      context.warn(
+        `${old.id} ends together with ${counted(children.length - kept.length, 'token')} that it has created`,
+      )
     const token = team === undefined ? minted.token : formatTeamToken({ token: minted.token, ...team })
     const endsAt = new Date(endsAtMs).toISOString()
-    const json = { ...minted, token, has_key: team !== undefined, replaces: old.id, replaced_ends_at: endsAt }
+    const json = {
+      ...minted,
+      token,
+      has_key: team !== undefined,
+      replaces: old.id,
+      replaced_ends_at: endsAt,
+      ...(children.length > 0 && { kept_children: kept.map(({ id }) => id) }),
+    }
     const print = (): Promise<void> => context.secret({ json, quiet: [token], human: [token] })
     // Without an overlap, nothing may end before the successor is saved. With one, the old token bridges a failure, and a token
     // that the cluster then refuses must not get into the file of a watcher, which uses the last one.
@@ -96,15 +110,27 @@ export const tokenReplace = (
     context.note(
       `token ${minted.id} may ${old.scopes.join(', ')}${team ? ` with the key of ${team.team}` : ''}${until}; it is not shown again`,
     )
+    for (const note of notesOn(minted)) context.note(note)
+    if (kept.length > 0) context.note(`it keeps ${counted(kept.length, 'token')} that ${old.id} has created`)
     context.note(
       `${old.id} ${overlap === 0 ? 'has ended' : `works until ${endsAt}; \`rollcall token revoke ${old.id} --keep-instances\` ends it sooner`}`,
     )
   }
 }
 
+/** @param named undefined keeps all. */
+const keptAmong = (children: readonly TokenJson[], named: readonly string[] | undefined): readonly TokenJson[] => {
+  const unknown = named?.find((id) => !children.some((child) => child.id === id))
+  if (unknown !== undefined)
+    throw new UsageError(`${unknown} is no valid child of this token; \`rollcall token list --cluster\` shows them.`)
+  const kept = children.filter(({ id }) => named?.includes(id) ?? true)
+  if (kept.length > KEPT_CHILDREN_MAX)
+    throw new UsageError(`a successor keeps at most ${KEPT_CHILDREN_MAX} children; name them with --keep.`)
+  return kept
+}
+
 /** Watchers delete the accounts of a token that has ended, so there is nothing left to keep. */
-const findLive = async (context: Context, options: Options, id: string): Promise<Listed> => {
-  const all = (await listClusterTokens(context, options)) as unknown as readonly Listed[]
+const findLive = (context: Context, all: readonly TokenJson[], id: string): TokenJson => {
   const token = all.find((one) => one.id === id)
   const refuse = (code: string, exit: number, message: string): never => {
     throw new CommandError({ code, exit, message })
@@ -114,6 +140,12 @@ const findLive = async (context: Context, options: Options, id: string): Promise
       'not_found',
       EXIT.notFound,
       `the cluster has no token ${id}, or it is revoked; see \`rollcall token list --cluster\``,
+    )
+  if (token.parent !== undefined)
+    return refuse(
+      'conflict',
+      EXIT.rejected,
+      `the token ${id} is a child of ${token.parent}, and gets no successor; create a new token`,
     )
   if (all.some((one) => one.id === token.replaced_by))
     return refuse(
@@ -134,7 +166,7 @@ const findLive = async (context: Context, options: Options, id: string): Promise
 const teamKeyOf = async (
   context: Context,
   options: Options,
-  { scopes, teams: [first, ...others] }: Listed,
+  { scopes, teams: [first, ...others] }: TokenJson,
   text: string,
 ): Promise<{ readonly team: string; readonly seed: Uint8Array } | undefined> => {
   const parsed = parseTeamToken(text)

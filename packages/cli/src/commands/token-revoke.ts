@@ -13,7 +13,7 @@ export const tokenRevoke = (command: Command) => {
   withTokenFileOptions(
     command
       .description(
-        'revoke a token, and fail while instances that it registered can get requests; needs the token itself, an admin or the cluster key',
+        'revoke a token with its children, and fail while instances that it registered can get requests; needs the token itself, its parent, an admin or the cluster key',
       )
       .argument(
         '<id>',

@@ -1,6 +1,7 @@
 import type { JsonObject } from '@rollcall/protocol'
 import { revealed } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { mayOnlyCall } from '../credentials/own-token.ts'
 import { table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
 import {
@@ -17,6 +18,7 @@ import { UsageError } from '../program/failure.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
 import { useSentence } from '../remote/service-use.ts'
+import { searchTools } from './search-tools.ts'
 
 interface Options {
   readonly diff?: boolean
@@ -24,6 +26,8 @@ interface Options {
   readonly from?: string
   readonly hash?: string
 }
+
+const OWN_TOOLS_MAX = 1_000
 
 /** `rollcall tools`: prints the tools of a service or an entity, or what changed in them. */
 export const tools = (command: Command) => {
@@ -38,7 +42,13 @@ export const tools = (command: Command) => {
     const { hash = '', from = '' } = options
     const isDiff = options.diff === true || from !== ''
     if (isDiff && options.versions === true) throw new UsageError('use either --versions or --diff')
-    const named = await findNamed(context, text)
+    const [lookUp] = await Promise.allSettled([findNamed(context, text)])
+    if (lookUp.status === 'rejected') {
+      if (isDiff || options.versions || hash !== '' || !(await mayOnlyCall(context, lookUp.reason))) throw lookUp.reason
+      const search = { words: [], limit: OWN_TOOLS_MAX, service: text }
+      return void context.result(await searchTools(context, search, context.outputFailure))
+    }
+    const named = lookUp.value
     const path = `/v1/tools/${subjectOf(named)}`
     const found = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)
     // Programs read the id of the entity that they named.

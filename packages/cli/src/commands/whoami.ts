@@ -1,15 +1,19 @@
 import { existsSync } from 'node:fs'
+import type { TokenJson } from '@rollcall/answers'
+import { RollcallError } from '@rollcall/client'
+import { CLUSTER_TOKEN_PREFIX } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { clusterTokenId } from '../credentials/cluster-tokens.ts'
 import { keyFacts, keyView } from '../credentials/identity.ts'
+import { describeToken } from '../credentials/own-token.ts'
 import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
 const ENDED = ', has expired or was revoked; run `rollcall login`'
-const TOKEN_IS_SET = 'is set, but not checked, because this command does not contact a node'
+const TIMEOUT_MS = 2_000
 
-/** `rollcall whoami`: prints the current login, team, key and registry. Sends no request. */
+/** `rollcall whoami`: prints the current login, team, key and registry. It also works if no node answers. */
 export const whoami = (command: Command) => {
   command.description('show the current login, team, key and registry')
   return async (context: Context): Promise<undefined> => {
@@ -21,20 +25,39 @@ export const whoami = (command: Command) => {
     // Somebody with a login or a token needs no key file.
     const view =
       (context.token ?? saved) !== undefined && !existsSync(path) ? undefined : keyView(await context.key(path), path)
+    const rights = team === undefined ? await rightsOfToken(context) : undefined
     const { urls, source } = context.registries
     context.result({
-      json: { login, ...token, ...view, registries: urls, registry_source: source },
+      json: { login, ...token, rights, ...view, registries: urls, registry_source: source },
       quiet: [view?.agent_id ?? token?.team ?? login?.name ?? ''],
       human: [
         ...facts([['login       ', login && `${login.name} at ${login.issuer}${login.has_ended ? ENDED : ''}`]]),
         ...facts([['subject     ', login?.subject]]),
         ...facts([['team        ', token && `${token.team}, with the token ${token.token_id}`]]),
-        ...facts([['token       ', team === undefined ? context.token && TOKEN_IS_SET : undefined]]),
+        ...facts([['token       ', team === undefined ? context.token && inWords(rights) : undefined]]),
+        ...facts([['tools       ', rights?.tools]]),
         ...(view === undefined ? [] : keyFacts(view)),
         ...facts([['registry    ', `${urls.join(', ')} (${source})`]]),
       ],
     })
   }
+}
+
+/** Only a node knows what a token without the key of a team may do. */
+const rightsOfToken = async (context: Context): Promise<TokenJson | undefined> => {
+  const { token } = context
+  if (!token?.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
+  return describeToken(context, token, TIMEOUT_MS).catch((error: unknown): undefined => {
+    if (!(error instanceof RollcallError)) throw error
+    context.warn(`cannot check the token: ${error.message}`)
+  })
+}
+
+const inWords = (rights: TokenJson | undefined): string => {
+  if (rights === undefined) return 'is set, but not checked'
+  const { id, scopes, teams, expires_at: end, parent } = rights
+  const names = teams.map(({ handle, developer_id }) => handle ?? developer_id).join(', ')
+  return `${id}, which may ${scopes.join(', ')}${names && ` for ${names}`}${end ? ` until ${end}` : ''}${parent ? `, a child of ${parent}` : ''}`
 }
 
 const loginView = ({ name, subject, issuer, refreshToken, expiresAtMs }: SavedLogin, nowMs: number) => ({

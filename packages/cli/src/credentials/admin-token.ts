@@ -23,7 +23,9 @@ export const adminToken = async (context: Context, what: string, needs = 'an adm
 
 /** Like `adminToken`, but returns undefined if there is none. */
 export const givenToken = async (context: Context): Promise<string | undefined> =>
-  ownToken(context) ?? context.token ?? context.login?.requireToken()
+  tokenWithoutLogin(context) ?? context.login?.requireToken()
+
+export const tokenWithoutLogin = (context: Context): string | undefined => ownToken(context) ?? context.token
 
 export const hasGivenToken = (context: Context): boolean => ownToken(context) !== undefined || context.hasTokenOrLogin
 

@@ -1,7 +1,7 @@
 /** Creates and removes teams with the cluster key. A repetition completes what an interruption has left. */
 import type { ConfirmationJson } from '@rollcall/answers'
 import { DeveloperClient, RollcallError } from '@rollcall/client'
-import { type DeveloperId, isJsonObject, type JsonObject, type Signer } from '@rollcall/protocol'
+import type { DeveloperId, JsonObject, Signer } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
@@ -81,8 +81,8 @@ export const tokensOfTeam = async (
   id: DeveloperId,
 ): Promise<readonly string[]> =>
   (await listClusterTokens(context, options))
-    .filter(({ teams }) => Array.isArray(teams) && teams.some((team) => isJsonObject(team) && team.developer_id === id))
-    .map((token) => String(token.id))
+    .filter(({ teams }) => teams.some((team) => team.developer_id === id))
+    .map((token) => token.id)
 
 /** Each revocation waits for the other nodes, so one that hangs would hold up the next. */
 const TOKENS_AT_ONCE = 50

@@ -1,7 +1,7 @@
 /** Revokes a token of the cluster, and deals with its instances. Their heartbeats need no token, so they would go on getting requests. */
 import type { ConfirmationJson } from '@rollcall/answers'
 import { pause, RollcallError, systemClock } from '@rollcall/client'
-import { parseEntityId } from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import { answerTo } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
@@ -11,7 +11,7 @@ import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type ChangePage, fullName, gapOfChanges, readChanges } from '../remote/changes.ts'
 import { adminClient } from './admin-token.ts'
-import { clusterTokenId, type Revocation, revokeAnyhow } from './cluster-tokens.ts'
+import { clusterTokenId, listClusterTokens, liveChildrenIn, type Revocation, revokeAnyhow } from './cluster-tokens.ts'
 import { decideAll } from './decide.ts'
 
 export interface RevokeOptions extends DataOptions, StrictOptions {
@@ -36,6 +36,8 @@ const NONE: Found = { changes: [], has_more: false, unanswered: [], gaps: [] }
 /** @param text the id of the token, or the token itself. */
 export const revokeWithInstances = async (context: Context, text: string, options: RevokeOptions): Promise<number> => {
   const id = clusterTokenId(text)
+  const children = await childrenOf(context, options, text)
+  if (children.length > 0) context.warn(`this also ends ${counted(children.length, 'token')} that ${id} has created`)
   const job = { context, options, id, ...(await revokeAnyhow(context, options, text)) }
   const found = await context.progress('finding its instances', instancesOf(job))
   const entries = found.changes.map((one) => ({ entity_id: one.subject, name: fullName(one), registered_at: one.at }))
@@ -55,6 +57,7 @@ export const revokeWithInstances = async (context: Context, text: string, option
     json: {
       id,
       revoked: true,
+      ...(children.length > 0 && { children }),
       entries,
       removed,
       complete: doubts.length === 0,
@@ -72,6 +75,14 @@ export const revokeWithInstances = async (context: Context, text: string, option
   requireDone(context, options, { spread })
   for (const doubt of doubts) context.warn(`the token may have registered further instances: ${doubt}`)
   return EXIT.ok
+}
+
+/** Returns the ids of the valid children. Nothing may stop a revocation, so it returns none if it cannot list them. */
+const childrenOf = async (context: Context, options: DataOptions, text: string): Promise<readonly string[]> => {
+  const id = clusterTokenId(text)
+  const asker = text.startsWith(CLUSTER_TOKEN_PREFIX) ? context.with({ token: text }) : context
+  const [listed] = await Promise.allSettled([listClusterTokens(asker, options)])
+  return listed.status === 'fulfilled' ? liveChildrenIn(listed.value, id, context.nowMs()).map((child) => child.id) : []
 }
 
 /** Undefined if the user has not said it. */

@@ -1,6 +1,15 @@
 /** Options of the commands that mint tokens. */
-import { parseDuration, SCOPE_MEANINGS, type Scope } from '@rollcall/protocol'
+import {
+  formatSelection,
+  LIMITED_SCOPES,
+  parseDuration,
+  parseSelection,
+  SCOPE_MEANINGS,
+  type Scope,
+  type Selection,
+} from '@rollcall/protocol'
 import { InvalidArgumentError, Option } from 'commander'
+import { UsageError } from '../program/failure.ts'
 import { words } from '../program/options.ts'
 
 export const scopeOption = (choices: readonly Scope[], byDefault: string): Option => {
@@ -13,6 +22,24 @@ export const scopeOption = (choices: readonly Scope[], byDefault: string): Optio
         return choices.filter((scope) => before?.includes(scope) || named.includes(scope))
       throw new InvalidArgumentError(`Allowed choices are ${choices.join(', ')}.`)
     })
+}
+
+export const toolsOption = (): Option =>
+  new Option(
+    '--tools <selection>',
+    'limit the token to calls of these tools, such as payments/ledger,support/desk:get_*; repeatable',
+  ).argParser((text, before: Selection | undefined) => {
+    const selection = parseSelection(before && text.trim() ? `${formatSelection(before)},${text}` : text)
+    if (selection.ok) return selection.value
+    throw new InvalidArgumentError(`${selection.message}.`)
+  })
+
+/** Returns the scopes of a token with --tools. @throws UsageError */
+export const limitedScopes = (given: readonly Scope[] = ['call']): readonly Scope[] => {
+  if (given.includes('call') && given.every((scope) => LIMITED_SCOPES.includes(scope))) return given
+  throw new UsageError(
+    'a token with --tools has only the scope call, or as a parent call and mint, because other scopes reach beyond its tools. Leave out --scope.',
+  )
 }
 
 const YEAR_MS = 365 * 86_400_000

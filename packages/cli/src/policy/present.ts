@@ -1,4 +1,4 @@
-/** Reads what a cluster has now, with its key or as an admin. */
+/** Reads what a cluster has now, with its key or with a token. */
 import type { NamedSettings } from '@rollcall/access'
 import type { AdminRuleListJson, ClusterPolicyJson } from '@rollcall/answers'
 import { RollcallClient } from '@rollcall/client'
@@ -80,7 +80,11 @@ const operatorClient = async (context: Context, options: DataOptions, prefersKey
     }))
   const token = key
     ? undefined
-    : await adminToken(context, 'Reading the policy', 'the cluster key in --data DIR, or an admin token')
+    : await adminToken(
+        context,
+        'Reading the policy',
+        'the cluster key in --data DIR, or a token with the scope check or admin',
+      )
   return new RollcallClient({
     ...context.optionsWithoutToken(context.registries.urls),
     ...TIMEOUTS,

@@ -156,6 +156,10 @@ export class Context {
     this.#proof = { fetch: provingFetch(key, () => this.nowMs()) }
   }
 
+  get hasKeyOption(): boolean {
+    return this.#options.key !== undefined
+  }
+
   get hasTokenOption(): boolean {
     return (this.#options.token ?? this.#options.tokenFile) !== undefined
   }

@@ -16,7 +16,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall cluster rekey --data ./data --keep 4f0c9a1e77b2 --out ./new',
   ],
   'team create': ['rollcall team create payments --data ./data'],
-  'team token': ['rollcall team token payments --data ./data --note laptop-7 --expires 90d'],
+  'team token': [
+    'rollcall team token payments --data ./data --note laptop-7 --expires 90d',
+    "rollcall team token support --data ./data --tools 'payments/ledger,support/desk:get_*'",
+    'rollcall team token payments --data ./data --scope search,register,call,mint',
+  ],
   'token replace': ['rollcall token replace 4f0c9a1e77b2 --data ./data --overlap 1d'],
   'token revoke': ['rollcall token revoke 4f0c9a1e77b2 --data ./data --remove-instances'],
   'audit log': ['rollcall audit log --service payments/checkout --since 7d'],

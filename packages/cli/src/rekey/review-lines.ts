@@ -1,6 +1,8 @@
 /** Puts the review of `rollcall cluster rekey` into words. */
+
 import type { ControlJson, ReviewItem } from '@rollcall/node'
 import { revealed } from '@rollcall/protocol'
+import { underParents } from '@rollcall/utils'
 import { counted } from '../output/counted.ts'
 import { table } from '../output/table.ts'
 import { type ChangePage, fullName } from '../remote/changes.ts'
@@ -40,8 +42,8 @@ export const itemLines = (items: readonly ReviewItem[], showsAll: boolean): read
       .filter((one) => one.kind === kind)
       .sort((one, other) => (other.arrivedAtMs ?? 0) - (one.arrivedAtMs ?? 0))
     const shown = all.filter(({ isKept }, at) => showsAll || at < SHOWN_MAX || !isKept)
-    const rows = shown.map(({ id, isKept, arrivedAtMs, text }) => [
-      id,
+    const rows = underParents(shown).map(({ id, parent, isKept, arrivedAtMs, text }) => [
+      parent === undefined ? id : `  ${id}`,
       isKept ? 'kept' : 'LEFT OUT',
       timeOf(arrivedAtMs) ?? 'earlier',
       revealed(text),

@@ -1,4 +1,6 @@
-/** The managed teams and the tokens of the cluster. An admin can revoke a token, and all else needs the cluster key. */
+/** The managed teams and the tokens of the cluster. An admin can revoke a token, and all else needs a key. */
+import type { TokenJson } from '@rollcall/answers'
+import { underParents } from '@rollcall/utils/under-parents'
 import type { JSX } from 'preact'
 import { type Teams, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
@@ -15,17 +17,6 @@ import { ownerName } from './service-words.ts'
 import { useFirst } from './some.tsx'
 import { plural } from './words.ts'
 
-interface Token {
-  readonly id: string
-  readonly scopes: readonly string[]
-  readonly teams: readonly { readonly developer_id: string; readonly handle?: string }[]
-  readonly created_at: string
-  readonly expires_at?: string
-  readonly expires_soon?: boolean
-  readonly replaced_by?: string
-  readonly note: string
-}
-
 const FIRST = 25
 /** Tokens last for years, so the dates have one. */
 const DATE = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' })
@@ -34,7 +25,10 @@ const dayOf = (time: string): string => DATE.format(new Date(time))
 export const TeamsPage = (): JSX.Element => {
   const { version } = useLive()
   const { value, error } = useApi<Teams>('/v1/teams', version)
-  const tokens = useApi<{ readonly tokens: readonly Token[] }>(isAdmin() ? '/v1/cluster/tokens' : undefined, version)
+  const tokens = useApi<{ readonly tokens: readonly TokenJson[] }>(
+    isAdmin() ? '/v1/cluster/tokens' : undefined,
+    version,
+  )
   const count = value?.teams.length
   return (
     <main class="single tight">
@@ -50,7 +44,10 @@ export const TeamsPage = (): JSX.Element => {
           {tokens.value === undefined ? null : <TokenTable {...tokens.value} />}
         </Section>
         <Section title="Create and replace">
-          <p class="quiet">These commands need the cluster key. Run them on the machine that has it.</p>
+          <p class="quiet">
+            These commands need the cluster key. Run them on the machine that has it. A token with the scope mint can
+            also create tokens.
+          </p>
           <Snippets snippets={tokenCommands(NODE_URL)} />
         </Section>
       </div>
@@ -113,7 +110,12 @@ const TeamTable = ({ teams }: Teams): JSX.Element => (
   </Section>
 )
 
-const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
+const childrenText = (tokens: readonly TokenJson[], id: string): string => {
+  const { length } = tokens.filter(({ parent, expires_at: end = '' }) => parent === id && Date.parse(end) > Date.now())
+  return length === 0 ? '' : `This also ends ${plural(length, 'token')} that it has created. `
+}
+
+const TokenTable = ({ tokens }: { tokens: readonly TokenJson[] }): JSX.Element => {
   const [mayRevoke, { ask, dialog }, { isRunning, revoke, result }] = [useMayChange(), useQuestion(), useRevocation()]
   const askToRevoke = (id: string, note: string): void =>
     ask({
@@ -122,14 +124,24 @@ const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
           Revoke the token <Revealed text={note} /> ({id})?
         </>
       ),
-      text: 'Nodes refuse it as soon as they learn of it, and its connected accounts are deleted. This cannot be undone.',
+      text: `Nodes refuse it as soon as they learn of it, and its connected accounts are deleted. ${childrenText(tokens, id)}This cannot be undone.`,
       yes: 'Revoke it',
       onYes: () => revoke(id),
     })
-  const rows = tokens
-    .toReversed()
-    .map(({ id, note, scopes, teams, created_at: created, expires_at: end, expires_soon, replaced_by: successor }) => (
-      <tr key={id}>
+  const rows = underParents(tokens.toReversed()).map(
+    ({
+      id,
+      note,
+      scopes,
+      teams,
+      tools,
+      parent,
+      created_at: created,
+      expires_at: end,
+      expires_soon,
+      replaced_by: successor,
+    }) => (
+      <tr key={id} class={parent && 'child'}>
         <th scope="row">
           <Revealed text={note} />{' '}
           {end !== undefined && Date.parse(end) <= Date.now() ? (
@@ -140,8 +152,16 @@ const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
             <span class="tag warning">expires soon</span>
           ) : null}
           <code>{id}</code>
+          {parent === undefined ? null : <small class="quiet">created by {parent}</small>}
         </th>
-        <td data-label="Scopes">{scopes.join(', ')}</td>
+        <td data-label="Scopes">
+          {scopes.join(', ')}
+          {tools === undefined ? null : (
+            <small class="quiet">
+              only <Revealed text={tools.replaceAll(',', ', ')} />
+            </small>
+          )}
+        </td>
         <td data-label="Teams">
           {teams.map(({ handle, developer_id }) => ownerName(handle ?? developer_id)).join(', ')}
         </td>
@@ -162,7 +182,8 @@ const TokenTable = ({ tokens }: { tokens: readonly Token[] }): JSX.Element => {
           </td>
         ) : null}
       </tr>
-    ))
+    ),
+  )
   const titles = ['Note and id', 'Scopes', 'Teams', 'Created', 'Expires', ...(mayRevoke ? ['Action'] : [])]
   return (
     <>

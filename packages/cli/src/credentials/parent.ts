@@ -1,0 +1,71 @@
+/** A parent is a token with the scope `mint` and a key file. It creates narrower tokens without the cluster key. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TokenJson } from '@rollcall/answers'
+import { generateSeed, keyPairOf, nativeSigner, writeKeyFile } from '@rollcall/identity/node'
+import { base64, CLUSTER_TOKEN_PREFIX, hashOfToken, type Signer, tokenIdOf, withoutTeamKey } from '@rollcall/protocol'
+import type { DataOptions } from '../local/data-folder.ts'
+import { homeOf } from '../local/home.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { tokenWithoutLogin } from './admin-token.ts'
+import { clusterKey } from './cluster-key.ts'
+import { describeToken } from './own-token.ts'
+
+export interface Parent {
+  /** The whole text, which may have the key of a team. */
+  readonly token: string
+  readonly rights: TokenJson
+  readonly signer: Signer
+}
+
+/** `ROLLCALL_KEY` does not count here, because it names the key of a developer. */
+const keyPathOf = (context: Context, tokenId: string): string =>
+  context.hasKeyOption ? context.keyPath : join(homeOf(context.environment), '.rollcall', 'parents', `${tokenId}.json`)
+
+/** Each parent gets a key of its own, so that a successor shuts out a thief of the old one. */
+export const createParentKey = async (
+  context: Context,
+  tokenId: string,
+): Promise<{ readonly path: string; readonly publicKey: Uint8Array }> => {
+  const path = keyPathOf(context, tokenId)
+  const pair = keyPairOf(generateSeed())
+  const written = await writeKeyFile(path, pair).catch((error: Error) => {
+    throw new UsageError(`cannot write the key of the new token: ${error.message}. Name another file with --key.`)
+  })
+  if (!written.ok) throw new UsageError(`${path} exists, and a parent needs a new key. Name another file with --key.`)
+  return { path, publicKey: pair.publicKey }
+}
+
+/**
+ * Returns the parent that signs the new token, or undefined if the cluster key does. That is the user's token if its key file
+ * is there, unless the options name the cluster key, or the new token is a parent itself.
+ */
+export const findParent = async (
+  context: Context,
+  options: DataOptions,
+  makesParent: boolean,
+): Promise<Parent | undefined> => {
+  const token = tokenWithoutLogin(context)
+  if ((options.data ?? options.config) !== undefined || !token?.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
+  const id = tokenIdOf(hashOfToken(withoutTeamKey(token)))
+  const path = keyPathOf(context, id)
+  if (makesParent || !(context.hasKeyOption || existsSync(path))) {
+    const hint = makesParent
+      ? 'Only the cluster key gives the scope mint.'
+      : `If your token has the scope mint, pass its key file as --key, or put it at ${path}.`
+    await clusterKey(context, options).catch((error: unknown) => {
+      throw error instanceof UsageError ? new UsageError(`${error.message} ${hint}`) : error
+    })
+    return undefined
+  }
+  const rights = await describeToken(context, token)
+  if (rights.public_key === undefined)
+    throw new UsageError(
+      `the token ${id} lacks the scope mint, so it cannot create tokens. To use the cluster key, pass --data DIR.`,
+    )
+  if (!existsSync(path)) throw new UsageError(`${path} does not exist; pass the key file of the token ${id} as --key.`)
+  const { publicKey, seed } = await context.key(path)
+  if (base64(publicKey) !== rights.public_key) throw new UsageError(`${path} is not the key of the token ${id}.`)
+  return { token, rights, signer: nativeSigner(seed) }
+}
