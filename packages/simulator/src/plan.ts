@@ -17,6 +17,7 @@ export interface Plan {
   readonly recoveryMs: number
   readonly faults: Faults
   readonly hasRules: boolean
+  readonly hasTokens: boolean
 }
 
 export interface PlanOptions {
@@ -29,6 +30,8 @@ export interface PlanOptions {
   readonly faults?: Partial<Faults>
   /** Rules and the policy are changed too. Default true. */
   readonly hasRules?: boolean
+  /** Parents and their children are created and revoked. Default false. */
+  readonly hasTokens?: boolean
   readonly settings?: Partial<RuntimeSettings>
 }
 
@@ -50,6 +53,7 @@ export const drawPlan = (random: SeededRandom, options: PlanOptions = {}): Plan 
     recoveryMs: recoveryMs(settings),
     faults,
     hasRules: options.hasRules ?? true,
+    hasTokens: options.hasTokens ?? false,
   }
 }
 

@@ -17,6 +17,7 @@ import { Tally } from './tally.ts'
 import { Trace } from './trace.ts'
 import type { PolicyApplication } from './workload/policy-workload.ts'
 import type { RuleChange } from './workload/rule-workload.ts'
+import type { Family } from './workload/token-workload.ts'
 
 /** Violation that ended a history. */
 export interface Failure {
@@ -59,6 +60,7 @@ export class World {
   readonly outsiders: ByzantinePeer[] = []
   readonly ledger: Ledger
   readonly ruleChanges: RuleChange[] = []
+  readonly families: Family[] = []
   readonly policies: PolicyApplication[] = []
   readonly paths: Paths
   readonly #watchers: Watcher[] = []

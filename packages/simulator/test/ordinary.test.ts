@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NO_FAULTS, runHistory } from '@rollcall/simulator'
 import { CONTESTED_RULES } from '../src/workload/rule-workload.ts'
+import { CONTESTED_TOKENS } from '../src/workload/token-workload.ts'
 
 const SEEDS = 4 * Number(process.env.ROLLCALL_TEST_DEPTH ?? 1)
 
@@ -37,4 +38,14 @@ test('Q2, P7: on both sides of a partition, a disable or a policy holds against 
     for (const action of tally.actions.keys()) seen.add(action)
   }
   assert.ok(seen.has('rule_contested') && seen.has('policy_contested'))
+})
+
+test('P15a, P15c: a child that one side of a partition has created ends with the parent that the other side has revoked', async () => {
+  const seen = new Set()
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { failure, tally } = await runHistory({ seed: `${seed}`, plan: CONTESTED_TOKENS })
+    assert.equal(failure, undefined)
+    for (const action of tally.actions.keys()) seen.add(action)
+  }
+  assert.ok(seen.has('child_contested'))
 })

@@ -6,6 +6,7 @@ import { clusterMembership } from './cluster-membership.ts'
 import { convergence } from './convergence.ts'
 import { derivedState } from './derived-state.ts'
 import { detectionTime } from './detection-time.ts'
+import { endedChildren } from './ended-children.ts'
 import { filterCompleteness } from './filter-completeness.ts'
 import { finalStatus } from './final-status.ts'
 import { harmlessSuspicion } from './harmless-suspicion.ts'
@@ -30,6 +31,7 @@ export const CHECKERS: readonly CheckerKind[] = [
   noLostWrites,
   lastingRules,
   closedByPolicy,
+  endedChildren,
   trueHealth,
   trueReadiness,
   signedEntries,

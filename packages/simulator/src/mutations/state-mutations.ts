@@ -1,9 +1,10 @@
 /** Bugs inside a node: replaced methods of its state. */
 
 import { isSameRule } from '@rollcall/core'
-import { makeRecord, operationsOf } from '@rollcall/protocol'
+import { decodeChild, makeRecord, operationsOf } from '@rollcall/protocol'
 import { NO_FAULTS } from '../faults.ts'
 import { CONTESTED_RULES } from '../workload/rule-workload.ts'
+import { CONTESTED_TOKENS } from '../workload/token-workload.ts'
 import type { Mutation } from './mutation.ts'
 
 export const omittedUpdate: Mutation = {
@@ -216,6 +217,26 @@ export const latestPolicyWins: Mutation = {
   },
 }
 
+export const lateChildrenLive: Mutation = {
+  name: 'late children live',
+  breaks: 'The revocation of a parent ends only the children that the node holds at that moment (P15a).',
+  caughtBy: 'ended-children',
+  seed: '1',
+  plan: CONTESTED_TOKENS,
+  inside: ({ state }) => {
+    const { tokens } = state.decisions
+    const applyRule = tokens.applyRule.bind(tokens)
+    const isRevoked = tokens.isRevoked.bind(tokens)
+    const late = new Set<string>()
+    tokens.applyRule = (rule) => {
+      const child = rule.kind === 'child' ? decodeChild(rule.bytes) : undefined
+      if (child?.ok && isRevoked(child.value.parentId)) late.add(child.value.id)
+      applyRule(rule)
+    }
+    tokens.isRevoked = (id) => !late.has(id) && isRevoked(id)
+  },
+}
+
 export const STATE_MUTATIONS: readonly Mutation[] = [
   omittedUpdate,
   endlessLeases,
@@ -235,4 +256,5 @@ export const STATE_MUTATIONS: readonly Mutation[] = [
   overlookedMembers,
   latestRuleWins,
   latestPolicyWins,
+  lateChildrenLive,
 ]

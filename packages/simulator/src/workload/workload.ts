@@ -8,6 +8,7 @@ import { Developer } from './developer.ts'
 import { DeveloperWorkload } from './developer-workload.ts'
 import { PolicyWorkload } from './policy-workload.ts'
 import { RuleWorkload } from './rule-workload.ts'
+import { TokenWorkload } from './token-workload.ts'
 
 /** All entities and developers of a simulated world. */
 export class Workload {
@@ -15,12 +16,14 @@ export class Workload {
   readonly developers: readonly DeveloperWorkload[]
   readonly #rules: RuleWorkload | undefined
   readonly #policies: PolicyWorkload | undefined
+  readonly #tokens: TokenWorkload | undefined
   readonly #random: SeededRandom
 
   constructor(world: World) {
     this.#random = world.random.split('workload')
     this.#rules = world.plan.hasRules ? new RuleWorkload(world) : undefined
     this.#policies = world.plan.hasRules ? new PolicyWorkload(world) : undefined
+    this.#tokens = world.plan.hasTokens ? new TokenWorkload(world) : undefined
     const developers = [0, 1].map((number) => world.keys.signer(`developer ${number}`))
     this.agents = Array.from(
       { length: world.plan.agents },
@@ -35,6 +38,7 @@ export class Workload {
     for (const developer of this.developers) developer.begin()
     this.#rules?.begin()
     this.#policies?.begin()
+    this.#tokens?.begin()
   }
 
   /** Ends all actions. About 60 % of the entities keep sending beats, the others stop. */
@@ -43,6 +47,7 @@ export class Workload {
     for (const developer of this.developers) developer.faultsEnded()
     this.#rules?.faultsEnded()
     this.#policies?.faultsEnded()
+    this.#tokens?.faultsEnded()
   }
 
   #developer(world: World, number: number, signer: Signer): DeveloperWorkload {
