@@ -14,7 +14,7 @@ import { startLedger, toolOf } from '../nodes/support/ledger.ts'
 import { plainClient } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
 
-const { cluster, a, b, payments, support, listed, watch, atEnd } = await company(['access.read=token', RELAY])
+const { cluster, a, b, mint, payments, support, listed, watch, atEnd } = await company(['access.read=token', RELAY])
 const edge = await cluster.start('edge', ['node.mode=edge', 'access.read=token', RELAY])
 const { applied, done } = operatorOf(join(cluster.folder, 'cluster.key'), () => a)
 const [ledger, site, guard] = [await startLedger(), await startLedger(), await startLedger()]
@@ -39,6 +39,19 @@ const CALLERS = {
   support: { token: support, team: 'support' },
   'support, only calls': { token: await cluster.mint('--scope call --handle support'), team: 'support' },
   'no team': { token: await cluster.mint('--scope search,call'), team: 'callers' },
+  'limited to a pattern': {
+    token: await mint.support('--tools payments/ledger:*_balance,payments/site:*_balance'),
+    team: 'support',
+    only: ['get_balance'],
+    isRelayed: false,
+  },
+  'limited to whole services': { token: await mint.support('--tools payments/ledger,payments/site'), team: 'support' },
+  'limited to another service': {
+    token: await mint.payments('--tools payments/other'),
+    team: 'payments',
+    only: [],
+    isRelayed: false,
+  },
   'no scope': { token: await cluster.mint('--scope search --handle support') },
 }
 
@@ -149,7 +162,7 @@ const passesRelay = async (node, token) => {
 const relayAt = async (node) => (await accountAt(node.url, admin).ask('GET', '/v1/relay')).url
 
 for (const [title, { policy, change, tools = {}, relay = [], isDown }] of Object.entries(RULES))
-  test(`Q4: ${title}`, async () => {
+  test(`Q4, P14: ${title}`, async () => {
     await applied(`[teams.payments]\n[teams.support]\n${policy}`, '--prune')
     await change?.()
     for (const node of [b, edge])
