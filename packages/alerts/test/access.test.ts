@@ -1,7 +1,7 @@
 /** The alerts about nodes that differ in access, and about tokens that expire. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatPolicySettings, parsePolicySettings, signDecision } from '@rollcall/protocol'
+import { formatPolicySettings, ok, parsePolicySettings, setRule, signChild, signDecision } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
 import { eventsOf, receiver, World } from './world.ts'
 
@@ -87,4 +87,28 @@ test('a team gets one alert before a token expires that only an edge node sees',
   assert.deepEqual([await useAfter(20), paged().end_event_id], [[], undefined])
   assert.deepEqual([await useAfter(40), world.take('mall')], [[], []])
   assert.ok(paged().end_event_id)
+})
+
+test('the alert about a parent counts the children that end with it, although only they are in use', async () => {
+  const world = new World(1, [receiver('ops')])
+  await world.startAll(10)
+  const { cluster, rules } = world.node(0).registry
+  const issuedAtMs = world.nowMs
+  const rights = { scopes: ['call'], teams: [], expiresAtMs: issuedAtMs + 500_000, note: '' }
+  const parenthood = { publicKey: testClusterSigner.publicKey, keptChildren: [] }
+  const grant = { ...rights, sha256: 'a'.repeat(64), scopes: ['call', 'mint'], parenthood }
+  await world.cluster.until(
+    cluster.decide(signDecision(testClusterSigner, { kind: 'grant', issuedAtMs, subjects: [], grant })),
+  )
+  const hashes = ['b'.repeat(64), 'c'.repeat(64)]
+  const drafts = hashes.map((sha256) => {
+    const bytes = signChild(testClusterSigner, { parentId: 'a'.repeat(12), issuedAtMs, grant: { ...rights, sha256 } })
+    return setRule({ kind: 'child', place: sha256, bytes, isRevoked: false })
+  })
+  await world.cluster.until(rules.change(() => ok({ drafts, deeds: [] }), { requestId: '', address: '' }))
+  await world.pass(410)
+  for (const sha256 of hashes) cluster.tokens.noteUse(cluster.tokens.find(sha256))
+  await world.pass(20)
+  assert.match(eventsOf(world.sent[0])[0].text, /and with it 2 tokens that it has created/)
+  assert.deepEqual(world.take(), ['token.expiring token aaaaaaaaaaaa'])
 })
