@@ -184,9 +184,11 @@ test('P15a: a parent lists and revokes its own children, and the cluster key rev
 })
 
 test('P15c: a successor has a new key and keeps the children, but after a leak only those that are named', async () => {
-  const parent = await newParent()
+  const parent = await newParent('--scope search,register,call,mint --expires 1d')
   const [good, bad] = [await childOf(parent, 'good'), await childOf(parent, 'bad')]
-  const second = await json(`token replace ${parent.id}`)
+  assert.equal(good.expires_at, parent.expires_at)
+  const second = await json(`token replace ${parent.id} --expires 30d`)
+  assert.equal(a.registry.cluster.tokens.get(good.id).expiresAtMs, Date.parse(second.expires_at))
   const late = await childOf(parent, 'late')
   assert.equal(late.expires_at, second.replaced_ends_at)
   assert.notEqual(readFileSync(second.key_file, 'utf8'), readFileSync(parent.key_file, 'utf8'))

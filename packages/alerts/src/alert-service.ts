@@ -1,6 +1,6 @@
 /** Connects the parts, runs their timer, and implements the port for the API. */
 
-import { isOperator, type Principal } from '@rollcall/core'
+import { isOperator, membershipsOf, type Principal } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import type { Alerts, DeliveryView, Mute, ReceiverView } from './api/views.ts'
 import { KEY_PREFIX, TOKEN_PREFIX, typeOf } from './event-types.ts'
@@ -222,4 +222,4 @@ export class AlertService implements Alerts {
 const maySee = (reader: Principal, { subject, team, otherTeams = [] }: AlertEvent): boolean =>
   !(subject.startsWith(TOKEN_PREFIX) || subject.startsWith(KEY_PREFIX + TOKEN_PREFIX)) ||
   isOperator(reader) ||
-  reader.teams.some((own) => own === team || otherTeams.includes(own))
+  membershipsOf(reader).some((own) => own === team || otherTeams.includes(own))

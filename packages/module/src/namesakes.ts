@@ -1,15 +1,16 @@
 /** A name without a team means the service that claimed it first, which surprises the members of a team that came later. */
 
-import { type CatalogService, type Principal, type Registry, titleOf } from '@rollcall/core'
+import { type CatalogService, membershipsOf, type Principal, type Registry, titleOf } from '@rollcall/core'
 import { plainName } from '@rollcall/protocol'
 
 /** Returns a warning if `asked` has reached the service of another team, although one of the caller's has that name. */
 export const namesakeWarning = (
   { catalog, cluster }: Registry,
-  { teams }: Principal,
+  caller: Principal,
   asked: string,
   reached: CatalogService,
 ): string | undefined => {
+  const teams = membershipsOf(caller)
   if (plainName(asked) !== plainName(reached.name) || teams.some((team) => team === reached.developerId))
     return undefined
   const [own] = teams.flatMap((team) => {

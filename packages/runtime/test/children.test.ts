@@ -6,6 +6,7 @@ import {
   decodeChild,
   hashOfToken,
   ok,
+  parseSelection,
   setRule,
   signChild,
   signDecision,
@@ -120,3 +121,32 @@ test('P15: the use of a child warns of the end of its parent', () =>
     },
     (nowMs) => ({ ...PARENT, expiresAtMs: nowMs + 6_000 }),
   ))
+
+test('P15: a child for one job expires without a warning, unlike a longer one', () =>
+  withParent(async ({ a, nowMs, store }) => {
+    const { tokens } = a.registry.cluster
+    for (const [note, hours] of Object.entries({ job: 1, laptop: 48 })) {
+      const grant = { sha256: hashOfToken(note), scopes: ['call'], teams: [], note, expiresAtMs: nowMs + 60_000 }
+      await store(a, { place: note, bytes: signChild(key, { parentId, issuedAtMs: nowMs - hours * 3_600_000, grant }) })
+      tokens.noteUse(tokens.find(grant.sha256))
+    }
+    assert.deepEqual(
+      tokens.expiring().map(({ note }) => note),
+      ['laptop'],
+    )
+  }))
+
+for (const lost of ['tools', 'parenthood']) {
+  const tools = parseSelection('payments/ledger').value
+  test(`P15c: a successor without the ${lost} of its token is refused`, () =>
+    withParent(
+      async ({ cluster, a, nowMs }) => {
+        const replaces = { id: parentId, firstId: parentId, endsAtMs: nowMs }
+        const grant = { ...PARENT, tools, sha256: hashOfToken('next'), scopes: ['call'], replaces, [lost]: undefined }
+        if (lost === 'tools') grant.scopes = PARENT.scopes
+        const decision = signDecision(testClusterSigner, { kind: 'grant', subjects: [], issuedAtMs: nowMs, grant })
+        assert.match((await cluster.until(a.registry.cluster.decide(decision))).message, /lacks the tools or the key/)
+      },
+      () => ({ ...PARENT, tools }),
+    ))
+}

@@ -70,13 +70,16 @@ export class AccessRisks {
 }
 
 /** The receivers of a team get this too, so it leaves out the note. */
-const describeToken = (scene: Scene, { id, expiresAtMs = 0, teams: [team, ...others] }: ClusterToken): Description => ({
+const describeToken = (
+  scene: Scene,
+  { id, expiresAtMs = 0, teams: [team, ...others], child }: ClusterToken,
+): Description => ({
   name: `token ${id}`,
   ...ownership(scene, team, []),
   otherTeams: others.flatMap((one) => [one, scene.registry.names.handleOf(one) ?? []].flat()),
   expiresAtMs,
   cause: `it expires at ${iso(expiresAtMs)}${withChildren(scene, id, expiresAtMs)}`,
-  remedy: 'Replace it, then revoke it.',
+  remedy: child === undefined ? 'Replace it, then revoke it.' : 'Create a new one with its parent.',
 })
 
 const withChildren = ({ registry }: Scene, id: string, endMs: number): string => {

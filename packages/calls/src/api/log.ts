@@ -1,7 +1,7 @@
 /** `/v1/audit/calls`: who called which tool, from the logs of all nodes. */
 
 import { CallLogSchema, type CallSummaryJson, CallSummarySchema, type LoggedCallJson } from '@rollcall/answers'
-import { ANONYMOUS, isOperator, type Registry, scopeDenial } from '@rollcall/core'
+import { ANONYMOUS, isOperator, membershipsOf, type Registry, scopeDenial } from '@rollcall/core'
 import {
   field,
   inQuery,
@@ -119,12 +119,12 @@ const filterOf = ({
   request: { principal },
   query,
 }: Call<unknown, Values<typeof FILTERS>>): Result<Filter> => {
-  const { id, subject, teams } = principal
+  const { id, subject } = principal
   if (id === ANONYMOUS.id) return scopeDenial(principal, 'search', 'only its caller, its team and admins see a call')
   return mapResult(query.service === '' ? ok({}) : serviceFilter(registry, query.service), (service) => ({
     ...withoutEmpty({ ...service, tool: query.tool, requestId: query.request_id }),
     ...withoutEmpty(SUBJECT.test(query.caller) ? { subject: query.caller } : { note: query.caller }),
-    ...(!isOperator(principal) && { reader: { subject, teams: [...teams] } }),
+    ...(!isOperator(principal) && { reader: { subject, teams: [...membershipsOf(principal)] } }),
     sinceMs: query.since_seconds === 0 ? 0 : clock.wallMs() - 1_000 * query.since_seconds,
     limit: 0,
   }))

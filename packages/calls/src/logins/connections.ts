@@ -1,4 +1,5 @@
 /** Passes the steps of a login to the watchers of a service. The node keeps nothing of them, so each step can come to another (R15). */
+
 import {
   decide,
   isOfBystander,
@@ -14,6 +15,7 @@ import {
   type CatalogService,
   type EntityView,
   isRouted,
+  membershipsOf,
   type Principal,
   type RequestContext,
   titleOf,
@@ -312,9 +314,8 @@ const hostOf = ({
 
 const isShared = ({ record }: EntityView): boolean => record.profile.callable?.login === 'shared'
 
-/** A token that is limited to tools does not act for its team. */
-const isMember = ({ teams, tools }: Principal, { record }: EntityView): boolean =>
-  tools === undefined && teams.some((team) => team === record.developerId)
+const isMember = (caller: Principal, { record }: EntityView): boolean =>
+  membershipsOf(caller).some((team) => team === record.developerId)
 
 const onlyMembers = (service: CatalogService): Failure =>
   fail('forbidden', `all callers of ${titleOf(service)} share one login, which only a member of its team can change`)

@@ -14,9 +14,10 @@ export const withTokenFileOptions = (command: Command): Command =>
   withDataOptions(
     command
       .addOption(
-        new Option('--cluster', 'tokens of all nodes instead of one; creating one needs the cluster key').conflicts(
-          'file',
-        ),
+        new Option(
+          '--cluster',
+          'tokens of all nodes instead of one; creating one needs the cluster key or a parent',
+        ).conflicts('file'),
       )
       .option('--file <file>', 'admin token file (default: that of the node)'),
   )

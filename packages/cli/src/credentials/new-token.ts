@@ -124,13 +124,15 @@ const prepareChild = async (context: Context, parent: Parent, rights: Rights): P
   const teams = await Promise.all(rights.teams.map((team) => teamOfChild(client, parent, team)))
   const issuedAtMs = context.nowMs()
   const leftMs = parentEnd === undefined ? Number.POSITIVE_INFINITY : Date.parse(parentEnd) - issuedAtMs
-  const lifetimeMs = Math.min(rights.lifetimeMs ?? CHILD_LIFETIME_MS, leftMs)
-  const { minted, grant } = draftOf({ ...rights, lifetimeMs }, [...new Set(teams)], issuedAtMs)
+  const { lifetimeMs = CHILD_LIFETIME_MS } = rights
+  const expected = { ...rights, lifetimeMs: Math.min(lifetimeMs, leftMs) }
+  const { minted, grant } = draftOf(expected, [...new Set(teams)], issuedAtMs)
   const excess = beyondParent(grant, rightsOf(parent.rights))
   if (excess !== undefined) throw new UsageError(`a token cannot do more than its parent ${parentId}: ${excess}.`)
-  if (lifetimeMs < (rights.lifetimeMs ?? 0))
-    context.warn(`the token ends earlier than you asked, with its parent at ${parentEnd}`)
+  if (leftMs < (rights.lifetimeMs ?? 0))
+    context.warn(`the token ends earlier than you asked, with its parent at ${parentEnd}, unless that is replaced`)
   await warnOfUnmatched(context, client, rights.tools)
+  // It gets its whole lifetime, which counts once a successor of the parent has kept it.
   const child = signChild(parent.signer, {
     parentId,
     issuedAtMs,

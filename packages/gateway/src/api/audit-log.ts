@@ -1,7 +1,14 @@
 /** `GET /v1/audit/log`: who changed what, from the audit chains of all nodes (A2). */
 
 import { AuditGapsSchema } from '@rollcall/answers'
-import { isOperator, type LoggedChange, type Principal, type Registry, scopeDenial } from '@rollcall/core'
+import {
+  isOperator,
+  type LoggedChange,
+  membershipsOf,
+  type Principal,
+  type Registry,
+  scopeDenial,
+} from '@rollcall/core'
 import { FILTER_CHARS_MAX, field, inQuery, isoTime, pageLimit, serviceFilter } from '@rollcall/http'
 import type { CallsPort } from '@rollcall/module'
 import { base16, ok, tokenIdIn } from '@rollcall/protocol'
@@ -91,7 +98,7 @@ const changeJson = (
   caller: Principal,
 ): Static<typeof ChangeSchema> => {
   const team = id && (cluster.teams.get(id)?.name ?? names.handleOf(id))
-  const seesActor = isOperator(caller) || (id !== undefined && caller.teams.includes(id))
+  const seesActor = isOperator(caller) || (id !== undefined && membershipsOf(caller).includes(id))
   return {
     at: isoTime(atMs),
     action,

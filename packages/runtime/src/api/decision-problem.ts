@@ -1,4 +1,5 @@
 import { featureProblem, featuresOfDecision, type RegistryState, revocationProblem } from '@rollcall/core'
+import type { Grant } from '@rollcall/protocol'
 import {
   type Failure,
   fail,
@@ -40,6 +41,11 @@ export const problemOfDecision = (
   const replaced = decision.grant.replaces?.id
   if (replaced !== undefined && tokens.isRevoked(replaced))
     return fail('not_found', `the token ${replaced} was revoked, so it cannot be replaced`)
+  if (replaced !== undefined && losesLimits(tokens.get(replaced), decision.grant))
+    return fail(
+      'validation_failed',
+      `the successor lacks the tools or the key of the token ${replaced}; use the command of this node's version`,
+    )
   const features = featuresOfDecision(decision)
   // Until then, it may not know all members.
   if (features.length > 0 && !state.ready)
@@ -53,6 +59,11 @@ export const problemOfDecision = (
         `this cluster has minted ${LIMITS.tokensMax} tokens, the maximum; use access.issuers for more, or drop the ended ones with \`rollcall cluster rekey\``,
       )
 }
+
+/** A command that does not know these fields would give a limited token all tools, or end the children of a parent. */
+const losesLimits = (old: Grant | undefined, successor: Grant): boolean =>
+  (old?.tools !== undefined && successor.tools === undefined) ||
+  (old?.parenthood !== undefined && successor.parenthood === undefined)
 
 const policyProblem = (state: RegistryState, { replaces, text }: PolicyContent): Failure | undefined => {
   // Until then, it may lack the policy that counts.

@@ -25,7 +25,7 @@ export class TokenUse {
     const nowMs = this.#clock.wallMs()
     const parent = used.child && this.#state.decisions.tokens.get(used.child.parentId)
     const token = parent !== undefined && parent.expiresAtMs === used.expiresAtMs ? parent : used
-    if (expiresSoon(token, nowMs)) this.#seenMs.set(token, nowMs)
+    if (expiresSoon(token, nowMs) && !isForOneJob(token)) this.#seenMs.set(token, nowMs)
   }
 
   /** Returns the tokens that expire soon, and are in use at this node or at one that reports to it. */
@@ -54,10 +54,11 @@ export class TokenUse {
     // Every reader sees warnings, so they leave out the note, and say nothing about a token of an admin.
     const warnings = this.expiringHere()
       .slice(0, NAMED_MAX)
-      .map(({ id, expiresAtMs = 0, teams: [first], scopes }): ClusterWarning => {
+      .map(({ id, expiresAtMs = 0, teams: [first], scopes, child }): ClusterWarning => {
         if (scopes.includes('admin')) return { kind: 'token_expiring', nodes: [self], text: ADMIN_EXPIRES }
         const team = teams.get(first)
-        const text = `the token ${id}${team ? ` of the team ${team.name}` : ''} is in use and expires at ${new Date(expiresAtMs).toISOString()}; replace it, then revoke it`
+        const remedy = child === undefined ? 'replace it, then revoke it' : 'create a new one with its parent'
+        const text = `the token ${id}${team ? ` of the team ${team.name}` : ''} is in use and expires at ${new Date(expiresAtMs).toISOString()}; ${remedy}`
         return { kind: 'token_expiring', nodes: [self], text }
       })
     if (tokens.size < MINTED_SHARE * LIMITS.tokensMax) return warnings
@@ -65,3 +66,7 @@ export class TokenUse {
     return [...warnings, { kind: 'token_limit', nodes: [self], text }]
   }
 }
+
+/** A child that lives for a day or less is meant to expire. */
+const isForOneJob = ({ child, createdAtMs, expiresAtMs = 0 }: ClusterToken): boolean =>
+  child !== undefined && expiresAtMs - createdAtMs <= DAY_MS

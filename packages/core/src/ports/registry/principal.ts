@@ -46,6 +46,9 @@ export const allows = ({ scopes }: Principal, scope: Scope): boolean => impliesS
 export const isOperator = (principal: Principal): boolean =>
   principal.hasClusterKey === true || allows(principal, 'admin')
 
+/** Returns the teams whose affairs the caller may see. A token that is limited to tools only calls in the name of its team. */
+export const membershipsOf = ({ teams, tools }: Principal): readonly DeveloperId[] => (tools === undefined ? teams : [])
+
 /** Returns true if the caller is one of this team and may change what it owns. */
 export const writesFor = (principal: Principal, team: DeveloperId | undefined): boolean =>
   allows(principal, 'register') && team !== undefined && (principal.writesUnder ?? principal.teams).includes(team)
