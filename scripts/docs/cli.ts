@@ -36,7 +36,7 @@ another key it sends none.
 
 If the instance is inactive, the check of the status asks all nodes for the last heartbeat that they rejected, and for the reason.`,
   backup: `The file has a version and a checksum, and is readable only by its owner. The backup of a stopped node contains its private key:
-store it securely. With \`--online\`, a running node sends a backup without its key. This requires an admin token.`,
+store it securely. With \`--online\`, a running node sends a backup without its key. This requires the scope \`backup\` or \`admin\`.`,
   restore: `The command rejects truncated and modified files before it changes anything, and restores the store atomically. With
 \`--force\`, it moves existing data aside. It never deletes data.
 

@@ -53,9 +53,9 @@ test('P14: a limited token finds, lists and calls its own tools and no others, a
   assert.deepEqual(made.stderr.match(/\S+(?= matches no tool)/g), ['payments/ledger:gone', 'payments/nothing'])
   const token = made.stdout.trim()
   assert.ok(!token.includes('.'))
-  await cluster.agreed()
+  const { key_file: anyKey } = await newParent()
   for (const at of [b, edge]) {
-    for (const line of ['tools -q', 'tools payments/ledger -q', 'search --tools -q'])
+    for (const line of ['tools -q', `tools -q --key ${anyKey}`, 'tools payments/ledger -q', 'search --tools -q'])
       assert.equal(await done(line, { token, at }), 'payments/ledger:whoami')
     for (const line of ['call payments/ledger:whoami', 'call payments/ledger whoami']) await done(line, { token, at })
     await refused('call payments/ledger:purge', { token, at }, /forbidden|not_found/)
@@ -150,6 +150,14 @@ test('P15b: a child needs both the token and the key of its parent, and gets no 
   )
   await refused(`team token payments --scope call,mint --key ${file}`, {}, /exists, and a parent needs a new key/)
   assert.equal((await json(`${line} --key ${file}`, { token })).expires_at, parent.expires_at)
+
+  await refused(
+    'token mint --cluster --scope admin',
+    { token: other.token },
+    /only the cluster key gives the scope admin/,
+  )
+  const withKey = { ROLLCALL_MESH_CLUSTER_KEY_FILE: join(cluster.folder, 'cluster.key'), ROLLCALL_TOKEN: payments }
+  assert.match((await cluster.command('team token payments', withKey)).stderr, /no child of your token/)
 
   const admin = await json('token mint --cluster --scope admin,mint')
   const ofAdmin = await json('team token support', { token: admin.token })

@@ -142,10 +142,16 @@ const typoIn = (
   written: ReadonlyMap<ServicePlan, string>,
   leftOut: readonly ServicePlan[],
 ): Failure | undefined => {
-  const losesRules = ({ scope, batches }: ServicePlan): boolean =>
-    batches.some(({ differences }) => differences.some(({ change }) => change !== 'keep')) &&
-    serviceIn(snapshot, scope) !== undefined
-  const losing = Map.groupBy(leftOut.filter(losesRules), ({ scope }) => scope.team)
+  const losesRules = ({ batches }: ServicePlan): boolean =>
+    batches.some(({ differences }) => differences.some(({ change }) => change !== 'keep'))
+  // A service can have several tables, of which only one has the typo. An empty table gives up its rules on purpose.
+  const losesSome = ({ batches, wanted: { allow, watcher, disables, guards } }: ServicePlan): boolean =>
+    (allow ?? watcher ?? disables[0] ?? guards[0]) !== undefined && batches.some(({ lifts }) => lifts)
+  const losers = [...leftOut.filter(losesRules), ...written.keys().filter(losesSome)]
+  const losing = Map.groupBy(
+    losers.filter(({ scope }) => serviceIn(snapshot, scope) !== undefined),
+    ({ scope }) => scope.team,
+  )
   for (const [{ scope }, service] of written) {
     const ofTeam = losing.get(scope.team)
     if (ofTeam === undefined || snapshot.rules.of(scope).length > 0 || serviceIn(snapshot, scope)) continue
@@ -155,9 +161,13 @@ const typoIn = (
     )
     if (near === undefined) continue
     const meant = `${scope.team}/${near}`
+    const isListed = ofTeam.some((plan) => plan.scope.service === near && written.has(plan))
+    const remedy = isListed
+      ? 'or first apply a file that only removes those rules, with --prune'
+      : `or add an empty [services."${meant}"] if that service should lose its rules`
     return invalid(
       service,
-      `no service has the name ${titleOfScope(scope)}, and the file leaves out the rules of ${meant}; correct the name, or add an empty [services."${meant}"] if that service should lose its rules`,
+      `no service has the name ${titleOfScope(scope)}, and the file leaves out ${isListed ? 'some' : 'the'} rules of ${meant}; correct the name, ${remedy}`,
     )
   }
   return undefined
@@ -170,7 +180,7 @@ const openGuardIn = (after: Snapshot, written: ReadonlyMap<ServicePlan, string>)
     const title = titleOfScope(open.guard)
     return invalid(
       service,
-      `the guard ${identityOf(open)} needs a list of watchers in [services."${title}"], or any member of its team could start a copy that allows everything; \`rollcall info ${title}\` shows their ids`,
+      `the guard ${identityOf(open)} needs a list of watchers in [services."${title}"], or any member of its team could start a copy that allows everything; to learn their ids, let an admin run \`rollcall service watchers ${title} NAME\`, and then \`rollcall cluster export\``,
     )
   }
   return undefined

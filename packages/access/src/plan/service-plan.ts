@@ -34,6 +34,8 @@ export class Batch {
   readonly differences: PolicyDifferenceJson[] = []
   readonly restricting: RuleStep[] = []
   readonly permitting: RuleStep[] = []
+  /** True if a disable, a guard or a limit has left the file, whether or not it is pruned now. */
+  lifts = false
 
   constructor(scope: RuleScope, phase: Batch['phase']) {
     this.scope = scope
@@ -213,6 +215,7 @@ export class ServicePlan {
   }
 
   #noteLeftOver(batch: Batch, text: string): void {
+    batch.lifts = true
     batch.note(this.#prunes ? 'remove' : 'extra', text, this.#prunes)
   }
 }

@@ -5,17 +5,7 @@ import { type CanJson, CanSchema } from '@rollcall/answers'
 import { holder, type Principal, type Registry } from '@rollcall/core'
 import { field, inQuery, readDenial } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
-import {
-  ALL_CALLERS,
-  ALL_TOOLS,
-  fail,
-  foldHandle,
-  identityOf,
-  nearestName,
-  ok,
-  quoteText,
-  type Result,
-} from '@rollcall/protocol'
+import { ALL_CALLERS, fail, foldHandle, identityOf, nearestName, ok, quoteText, type Result } from '@rollcall/protocol'
 import type { Callability } from '../callability.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 import { READS_RULES, ruleJson } from './rules.ts'
@@ -46,8 +36,7 @@ export const canRoute = (callability: Callability): Route =>
       if (!caller.ok) return caller
       const target = parseTarget(registry, query.target)
       if (!target.ok) return target
-      const { service, tools } = target.value
-      if (service === '' || (tools !== ALL_TOOLS && tools.includes('*')))
+      if (target.value.service === '' || query.target.includes('*'))
         return fail(
           'validation_failed',
           `invalid target ${quoteText(query.target)}: expected one service or one tool, and no pattern`,

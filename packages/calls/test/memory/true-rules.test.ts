@@ -63,6 +63,24 @@ test('every check names the rules that match nothing, also those that are stored
   assert.equal(code, 0)
 })
 
+test('a typo in one table of a service does not lift the rules of that table', async () => {
+  const tables = { 'disable = ["refund"]': 'allow.support = ["*"]', 'allow.support = ["*"]': 'disable = ["refund"]' }
+  for (const [moved, kept] of Object.entries(tables)) {
+    await applied(`${TEAMS}${LEDGER}${kept}\n${moved}\n`, '--prune')
+    for (const options of ['--yes', '--yes --prune']) {
+      const { code, stderr } = await apply(
+        `${TEAMS}${LEDGER}${kept}\n[services."payments/legder"]\n${moved}\n`,
+        options,
+      )
+      assert.match(stderr, /line 5: no service has the name payments\/legder, .* some rules of payments\/ledger/)
+      assert.equal(code, 2)
+    }
+  }
+  const whole = await apply(`${TEAMS}[services."payments/legder"]\ndisable = ["refund"]\n`, '--yes --prune')
+  assert.match(whole.stderr, /or add an empty \[services."payments\/ledger"\]/)
+  await applied(TEAMS + LEDGER, '--prune')
+})
+
 test('Q10: a file that breaks one of its own answers changes nothing, and names the line and the rule', async () => {
   const fileOf = (answers, rules) => `[teams.payments]\n[teams.support]\n${answers}\n${LEDGER}${rules}\n`
   const answers = 'can = ["payments/ledger:get_balance"]\ncannot = ["payments/ledger:refund"]'
@@ -113,6 +131,7 @@ test('can names the deciding rule, and tells a mistyped name from a refusal', as
     /^1 no, .*\nremedy +An admin can allow it with `rollcall service allow payments\/ledger TEAM`/,
   )
   assert.match(await can('support payments/ledger:get_balanse'), /^3 no, .*did you mean "get_balance"/)
+  assert.match(await can('support payments/ledger:*'), /no pattern/)
   assert.match(await can('suport payments/ledger'), /^3 .*did you mean support\?/)
   assert.match(await can('payments/books:refund'), /^0 yes, you can call payments\/books:refund: no rule limits/)
 })
@@ -181,6 +200,10 @@ test('Q4: a disable ends a relayed answer that has no end of its own', async () 
     calls.map(({ outcome }) => outcome),
     ['forbidden', 'ok'],
   )
+  const { rungs } = JSON.parse((await run('doctor payments/site --json', asTeam)).stdout)
+  const causeOf = (name) => rungs.find(({ rung }) => rung === name)?.cause
+  assert.match(causeOf('calls'), /the relay refuses every request: its team has disabled/)
+  assert.equal(causeOf('secrets'), undefined)
 })
 
 test('a name with rules does not lead to another service at the relay, and the command calls through it', async () => {

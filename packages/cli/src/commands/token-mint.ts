@@ -39,7 +39,7 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
   if (scope === undefined) throw new UsageError(`a token of the cluster needs --scope: ${SCOPES.join(', ')}.`)
   const parent = await findParent(context, options, scope.includes('mint'))
   const handle = options.handle ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
-  if (handle.length > 0 && scope.includes('admin'))
+  if (parent === undefined && handle.length > 0 && scope.includes('admin'))
     throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')
   if (handle.length > LIMITS.teamsMax) throw new UsageError(`too many teams (limit ${LIMITS.teamsMax}).`)
   const rights = { scopes: scope, teams: handle, lifetimeMs: expires, note: options.note, tools }

@@ -43,11 +43,14 @@ export const tools = (command: Command) => {
     const isDiff = options.diff === true || from !== ''
     if (isDiff && options.versions === true) throw new UsageError('use either --versions or --diff')
     const [lookUp] = await Promise.allSettled([findNamed(context, text)])
-    if (lookUp.status === 'rejected') {
-      if (isDiff || options.versions || hash !== '' || !(await mayOnlyCall(context, lookUp.reason))) throw lookUp.reason
+    const failure: unknown = lookUp.status === 'rejected' ? lookUp.reason : undefined
+    const isPlain = !isDiff && options.versions !== true && hash === ''
+    // Without a name, a key file on this machine gives an id, about which such a token cannot ask.
+    if (isPlain && (failure !== undefined || text === undefined) && (await mayOnlyCall(context, failure))) {
       const search = { words: [], limit: OWN_TOOLS_MAX, service: text }
       return void context.result(await searchTools(context, search, context.outputFailure))
     }
+    if (lookUp.status === 'rejected') throw failure
     const named = lookUp.value
     const path = `/v1/tools/${subjectOf(named)}`
     const found = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)

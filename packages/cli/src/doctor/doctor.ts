@@ -5,6 +5,7 @@
  * its heartbeats, so the doctor sends none. It also sends none for the entity of another key. If the doctor's heartbeat
  * made the entity active, it sends a goodbye at the end.
  */
+
 import {
   type ClusterNode,
   type Entity,
@@ -22,7 +23,15 @@ import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { rulesOf } from '../remote/rules.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
-import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
+import {
+  checkCalls,
+  checkInstances,
+  checkKey,
+  checkRelayRules,
+  checkSecondNode,
+  checkStatus,
+  ofError,
+} from './entity.ts'
 import { checkBeat, checkHello } from './heartbeat.ts'
 import { checkClock, checkHealth, type DateHeader } from './http.ts'
 import { checkPublishedKeys } from './published-keys.ts'
@@ -175,11 +184,12 @@ export class Doctor {
 
   async #calls(): Promise<Finding | undefined> {
     const entity = this.#entity
-    if (!entity?.callable) return undefined
+    if (!entity?.callable && !entity?.relay_url) return undefined
     try {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
       const client = this.#context.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
+      if (!entity.callable) return await checkRelayRules(client, service)
       this.#callable = service.service_id
       return checkCalls(service, entity, await rulesOf(client, service.service_id))
     } catch (error) {

@@ -1,12 +1,13 @@
 /** Checks the record and status of the entity, also on a second node. */
 
-import type { ServiceRulesJson } from '@rollcall/answers'
+import type { CanJson, ServiceRulesJson } from '@rollcall/answers'
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
 import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ruleCaveats } from '../output/rules.ts'
 import { ago } from '../output/time.ts'
 import { EXIT } from '../program/failure.ts'
+import { rulesOf } from '../remote/rules.ts'
 import { type Finding, failed, notApplicable, passed, skipped } from './checks.ts'
 import { exitOf, remedyOf } from './heartbeat.ts'
 import { type Rejection, rejectionRemedy, rejectionText } from './rejection.ts'
@@ -74,6 +75,19 @@ export const checkCalls = (
   const caveats = [calls.warning ?? [], ruleCaveats(rules)].flat()
   if (calls.callable) return passed(caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`)
   return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
+}
+
+/** Refusals that depend on the caller say nothing about the service. */
+const FOR_SOME_CALLERS = ['missing_scope', 'not_allowed', 'not_found']
+
+/** For a service that is only exposed. Finds the rule that stops the relay even for the owner's team. */
+export const checkRelayRules = async (client: RollcallClient, service: Service): Promise<Finding | undefined> => {
+  const team = (await rulesOf(client, service.service_id)) && service.developer_handle
+  if (!team) return undefined
+  const query = new URLSearchParams({ caller: team, target: service.service_id })
+  const { refusal, reason, remedy = '' } = (await client.read(`/v1/can?${query}`)) as unknown as CanJson
+  if (refusal === undefined || FOR_SOME_CALLERS.includes(refusal)) return undefined
+  return failed(`the relay refuses every request: ${reason}`, remedy, EXIT.failed)
 }
 
 /** Waits until any other node shows the entity as active. */

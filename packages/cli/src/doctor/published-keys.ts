@@ -19,7 +19,8 @@ export const checkPublishedKeys = async (
         places.push('an earlier URL, whose key is still in use')
       const [doubt] = splitUrl(String(entity.entity_url))?.hidden ?? []
       if (places.length > 0) keys.add(`${entity.name} (${places.join(', ')})`)
-      else if (doubt !== undefined) doubts.add(`${entity.name} (${doubt.place})`)
+      else if (doubt !== undefined && entity.entity_url !== entity.relay_url)
+        doubts.add(`${entity.name} (${doubt.place})`)
     }
   const doubtful = `if the URL of one of these has a key, replace it: ${doubts}`
   if (keys.isEmpty) return doubts.isEmpty ? undefined : passed(doubtful)

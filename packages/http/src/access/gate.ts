@@ -66,9 +66,10 @@ export const routeDenial = (gate: Gate, arrival: Arrival, rules: RouteRules): Fa
   // Otherwise any member could drain or copy this node.
   if (arrival.forwarded !== undefined && ['admin', 'token', 'team', 'holder'].includes(access))
     return fail('forbidden', 'an edge node cannot pass on the requests of operators; send this one to the node itself')
-  return hasScope || (admitsClusterKey && arrival.principal.hasClusterKey)
-    ? undefined
-    : denialOf(access, arrival.principal)
+  if (hasScope || (admitsClusterKey && arrival.principal.hasClusterKey)) return undefined
+  const denial = denialOf(access, arrival.principal)
+  if (admitsScope === undefined || denial?.code !== 'forbidden') return denial
+  return { ...denial, message: `${denial.message}; the scope ${admitsScope} is enough` }
 }
 
 /** Calls `onEnd` when the token of a stream ends, or a new policy no longer admits its reader. Returns a function that cancels this. */
