@@ -42,8 +42,9 @@ export class TokenBuckets {
     if (bucket.tokens < cost)
       return Math.max(1, Math.ceil(((cost - bucket.tokens) * this.#periodMs) / 1_000 / this.#size))
     bucket.tokens -= cost
+    if (known !== undefined) return 0
     this.#forgetFull(bucket.refilledMs)
-    if (known === undefined) this.#buckets.set(key, bucket)
+    this.#buckets.set(key, bucket)
     return 0
   }
 
