@@ -22,7 +22,7 @@ import { Entry } from './callers/entry.ts'
 import { createListener } from './callers/listener.ts'
 import { NOT_CONNECTED } from './calls/call.ts'
 import { Calls } from './calls/calls.ts'
-import { forEdgeNodes } from './calls/logged.ts'
+import { logging } from './calls/logged.ts'
 import { sendOwn } from './calls/own-request.ts'
 import { requestCard } from './card-request.ts'
 import { PeerLinks } from './peers/peer-links.ts'
@@ -79,7 +79,7 @@ export class Relay {
       toAgent: (id) => tunnels.senderOf(id),
       toNode: (node) => links.senders.get(node),
     })
-    const locate = init.config.node.mode === 'edge' ? undefined : locator(init, this.#directory)
+    const locate = init.config.node.mode === 'edge' ? undefined : logging(init.recorder, locator(init, this.#directory))
     this.#locate = locate ?? remoteLocator(links.senders, init.clock)
     this.#callers = new Quota('caller', init.config.relay, init)
     this.#directory.add(self, tunnels.times)
@@ -90,7 +90,7 @@ export class Relay {
       self,
       calls,
       tunnels: tunnels.times,
-      locate: locate && forEdgeNodes(init, locate),
+      locate,
     })
   }
 

@@ -216,3 +216,20 @@ test('R11: the log has the refusals of the relay, also those at an edge node', a
     'relay/POST forbidden not_approved': 1,
   })
 })
+
+test('R11: the log has the outcome of a relayed request, also at an edge node', async () => {
+  await applied('[approval]\nrequired = false\n[teams.payments]\n[teams.support]\n', '--prune')
+  site.close()
+  for (const [name, node] of Object.entries({ a, edge })) {
+    const { url } = await accountAt(node.url, support).ask('GET', '/v1/relay')
+    const answer = await eventually('a request that no rule refuses', async () => {
+      const one = await fetch(`${url}/payments/site/`, { headers: { ...bearer(support), 'x-request-id': name } })
+      return one.status !== 403 && one.json()
+    })
+    const line = await eventually('its line', async () => {
+      const { calls } = await accountAt(a.url, payments).ask('GET', '/v1/audit/calls?service=payments/site&limit=5')
+      return calls.find((one) => one.request_id === name && one.outcome !== 'forbidden')
+    })
+    assert.equal(line.outcome, answer.error)
+  }
+})

@@ -86,6 +86,14 @@ const relayError = async ({ context, target }: Call, { statusCode, body }: Dispa
   })
   if (error.code === 'agent_offline')
     return offline(context, target.name, error.details?.last_heartbeat, `The relay says: ${error.message}`)
+  // The message names the rule. The usual remedy, another token, does not help against most of them.
+  if (error.code === 'forbidden')
+    return new CommandError({
+      code: error.code,
+      exit: EXIT.rejected,
+      message: error.message,
+      requestId: error.requestId,
+    })
   // The usual remedy of a timeout is to repeat the request.
   return error.code === 'timeout' ? interrupted(target, error.message) : error
 }

@@ -22,7 +22,6 @@ import type { CallResult } from '../calls/call.ts'
 import { type Call, type Downstream, NOT_CONNECTED } from '../calls/call.ts'
 import { CallCounts } from '../calls/call-counts.ts'
 import type { Calls } from '../calls/calls.ts'
-import { logRelayed } from '../calls/logged.ts'
 import type { Destination } from '../routing/locator.ts'
 import { type Locate, type Question, withLastHeartbeat } from '../routing/locator.ts'
 import { credentialsOf } from './credentials.ts'
@@ -96,7 +95,7 @@ export class Entry {
 
   /** Adds to `facts` what it finds out. Resolves with no call if the caller has left. */
   async #start(exchange: Exchange, address: string, facts: Facts): Promise<Result<Call | undefined>> {
-    const { config, address: own, authenticator, mayRead, recorder } = this.#init
+    const { config, address: own, authenticator, mayRead } = this.#init
     const { request, requestId, isUpgrade } = exchange
     const requested = requestedBy(request, own)
     const addressed = requested.ok ? addressedBy(requested.value, own.domain) : requested
@@ -114,10 +113,12 @@ export class Entry {
     const { target } = addressed.value
     const question = { target, principal, mayRead: mayRead(principal), pinned: pinnedIn(request.headers) }
     const entered = { address, requestId, method: request.method ?? '' }
-    const isEdge = config.node.mode === 'edge'
-    const found = await this.#locate(isEdge ? { ...question, entered } : question)
-    if (exchange.isClosed) return ok(undefined)
-    if (!isEdge) facts.onOutcome = logRelayed(recorder, principal, entered, found)
+    const found = await this.#locate({ ...question, entered })
+    facts.onOutcome = found.endLine
+    if (exchange.isClosed) {
+      endLine(facts, 'canceled')
+      return ok(undefined)
+    }
     facts.isLogged = found.called !== undefined
     if (!found.ok) return found
     const destination = found.value

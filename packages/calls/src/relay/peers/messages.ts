@@ -3,7 +3,10 @@ import { type EntityId, parseEntityId } from '@rollcall/protocol'
 
 /** Answered without end: one line for each tunnel of the node, then one for each change. */
 export const TUNNELS_PATH = '/tunnels'
-/** An edge node asks a full node for the destination of a call. Question and answer are JSON in this header. */
+/**
+ * An edge node asks a full node for the destination of a call. Question and answer are JSON in this header. If the
+ * full node has logged the call, it answers 200 instead of 204, and the body of the request then tells it the outcome.
+ */
 export const LOCATE_PATH = '/locate'
 export const JSON_HEADER = 'rollcall-json'
 

@@ -1,12 +1,14 @@
 /** Answers other nodes: passes their calls into the tunnels here, and tells them which tunnels those are. */
+
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { type EntityId, type NodeId, notRun, parseEntityId } from '@rollcall/protocol'
 import { canRespond, cut, endToEnd, HEADER, Receiver, refuse } from '@rollcall/tunnel'
 import type { Downstream } from '../calls/call.ts'
 import type { Calls } from '../calls/calls.ts'
 import type { TunnelTimes } from '../routing/directory.ts'
-import type { Locate, Question } from '../routing/locator.ts'
+import type { Locate, Located, Question } from '../routing/locator.ts'
 import { fromHeader, JSON_HEADER, LOCATE_PATH, TUNNELS_PATH, toHeader, tunnelLine } from './messages.ts'
 
 /** More than the lines of all tunnels that a node may have. A peer that lags further starts again. */
@@ -69,11 +71,21 @@ export class PeerServer {
       stream.write([...tunnels].map((tunnel) => tunnelLine(...tunnel)).join(''))
     } else if (path === LOCATE_PATH && locate !== undefined) {
       locate(fromHeader(headers[JSON_HEADER]) as Question).then(
-        (found) => canRespond(stream) && stream.respond({ ':status': 204, [JSON_HEADER]: toHeader(found) }),
+        (found) => answerEdge(stream, found),
         () => cut(stream),
       )
     } else refuse(stream, notRun('not_found', 'this node does not answer this request'))
   }
+}
+
+/** The bytes of the call never pass this node, so only the edge node knows how its line ends. */
+const answerEdge = async (stream: ServerHttp2Stream, { endLine, ...found }: Located): Promise<void> => {
+  if (!canRespond(stream)) return endLine?.('canceled')
+  stream.respond({ ':status': endLine ? 200 : 204, [JSON_HEADER]: toHeader(found) })
+  if (endLine === undefined) return
+  stream.end()
+  const outcome = await text(stream).catch(() => '')
+  endLine(outcome || 'call_interrupted')
 }
 
 const downstreamOf = (stream: ServerHttp2Stream): Downstream => ({

@@ -13,9 +13,8 @@ export const remoteLocator = (senders: ReadonlyMap<NodeId, Sender>, clock: Clock
   return async (question) => {
     const peers = [...senders].sort(([a], [b]) => Number(b === preferred) - Number(a === preferred))
     for (const [peer, sender] of peers) {
-      const answer = await ask(sender, question, clock)
-      if (answer === undefined) continue
-      const found = fromHeader(answer) as Located
+      const found = await ask(sender, question, clock)
+      if (found === undefined) continue
       if (!found.ok && found.code === 'node_not_ready') continue
       preferred = peer
       return found
@@ -24,15 +23,21 @@ export const remoteLocator = (senders: ReadonlyMap<NodeId, Sender>, clock: Clock
   }
 }
 
-const ask = (sender: Sender, question: Question, clock: Clock): Promise<unknown> =>
+const ask = (sender: Sender, question: Question, clock: Clock): Promise<Located | undefined> =>
   new Promise((resolve) => {
-    const stream = sender.send({ ':path': LOCATE_PATH, [JSON_HEADER]: toHeader(question) }, false)
+    const stream = sender.send({ ':method': 'POST', ':path': LOCATE_PATH, [JSON_HEADER]: toHeader(question) }, true)
     if (stream === undefined) return resolve(undefined)
     const cancel = clock.schedule(ANSWER_MS, () => {
       resolve(undefined)
       sender.cancel(stream)
     })
-    stream.resume().once('response', (headers) => resolve(headers[JSON_HEADER]))
+    stream.resume().once('response', ({ ':status': status, [JSON_HEADER]: answer }) => {
+      cancel()
+      const found = answer === undefined ? undefined : (fromHeader(answer) as Located)
+      if (status === 200) return resolve(found && { ...found, endLine: (outcome) => void stream.end(outcome) })
+      stream.end()
+      resolve(found)
+    })
     stream.once('close', () => {
       cancel()
       resolve(undefined)

@@ -22,7 +22,7 @@ export interface Question {
   readonly mayRead: boolean
   /** Digits of the instance that holds the caller's MCP session. */
   readonly pinned: string | undefined
-  /** Present if an edge node asks about a new request. It keeps no log of calls, so the full node does. */
+  /** Present for a new request, which the full node then logs. An edge node keeps no log of calls. */
   readonly entered?: Entered
 }
 
@@ -49,6 +49,8 @@ export interface Destination {
 export type Located = Result<Destination> & {
   readonly called?: { readonly name: string; readonly developerId: DeveloperId | undefined }
   readonly refusal?: string
+  /** Present if the request has an open line in the log of calls. Must be called once. */
+  readonly endLine?: (outcome: string) => void
 }
 
 export type Locate = (question: Question) => Promise<Located>
