@@ -79,7 +79,7 @@ export const calls = [
   {
     name: 'guards',
     argument: 'VERSION',
-    what: 'a call with 10,000 rules and 5,000 tokens, beside a release, and a call with a guard beside one without',
+    what: 'calls under 10,000 rules and through the relay, beside a release, and a call with a guard beside one without',
     run: guards,
   },
   {

@@ -65,7 +65,20 @@ export const onStage = async (size, settings, work, command = ROLLCALL) => {
     const caller = async (url, token) => (await until(30_000, 'the token', () => editor(`${url}/mcp`, token))).value
     const watch = (name, services) => program(watcherArgs(name, services))
     figures.push(
-      ...(await work({ cluster, desk, urls, env, operator, mint, program, server, watcherArgs, watch, caller })),
+      ...(await work({
+        cluster,
+        command,
+        desk,
+        urls,
+        env,
+        operator,
+        mint,
+        program,
+        server,
+        watcherArgs,
+        watch,
+        caller,
+      })),
     )
   }).finally(() => {
     for (const child of children) child.kill('SIGKILL')
