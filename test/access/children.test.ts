@@ -180,7 +180,7 @@ test('P15a: a parent lists and revokes its own children, and the cluster key rev
     await done('token list --cluster -q', { token: parent.token }),
     [parent, first, second, third].map(({ id }) => id).join('\n'),
   )
-  await refused(`token revoke ${first.id}`, { token: other.token }, /forbidden/)
+  await refused(`token revoke ${first.id}`, { token: other.token }, /forbidden: your token has no child/)
   await refused(`token replace ${first.id}`, {}, /gets no successor/)
   const counts = () => [a.registry.cluster.control().value.decisions.length, a.registry.rules.size]
   const before = counts()
@@ -231,4 +231,18 @@ test('P16: a token with the scope check compares and exports the policy, one wit
   for (const { token } of [check, backup])
     for (const path of ['/v1/services', '/v1/cluster/tokens', '/v1/cluster/control'])
       assert.equal(await statusAt(a, path, token), 403)
+})
+
+test('a revocation names a node that is down as the cause of its doubt, to a parent too', async () => {
+  const parent = await newParent()
+  const child = await childOf(parent, 'leaver')
+  await cluster.start('c', SETTINGS)
+  await cluster.agreed()
+  await cluster.stop(b)
+  await refused(`token revoke ${child.id}`, { token: parent.token }, /a node is silent or gone.*An admin can run/)
+  await refused(
+    `team token payments --key ${join(cluster.folder, 'cluster.key')}`,
+    { token: parent.token },
+    /its folder as --data/,
+  )
 })

@@ -56,9 +56,8 @@ export type RuleOutcomeJson = Static<typeof RuleOutcomeSchema>
 export const RevokedSchema = Type.Object({
   ...RuleOutcomeSchema.properties,
   has_instances: Type.Optional(
-    Type.Boolean({
-      description:
-        'For a token that has revoked itself, and so cannot list its instances. Absent if the node cannot tell.',
+    Type.Union([Type.Boolean(), Type.Null()], {
+      description: 'For the token itself or its parent, which cannot list the instances. Null if the node cannot tell.',
     }),
   ),
 })

@@ -1,4 +1,5 @@
 /** Reads and writes key files on disk. */
+import { statSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fail, ok, type Result } from '@rollcall/protocol'
@@ -11,6 +12,9 @@ import { writeSecretFile } from './whole-file.ts'
  * Rejects on other file system errors.
  */
 export const readKeyFile = async (path: string): Promise<Result<KeyPair>> => {
+  // The usual advice to save it as UTF-8 would destroy such a key.
+  if (statSync(path, { throwIfNoEntry: false })?.size === RAW_KEY_BYTES)
+    return fail('malformed', `${path} is the key of a cluster or a node; commands take its folder as --data`)
   const text = textOf(path)
   if (text === undefined) return fail('not_found', `key file ${path} does not exist`)
   const pair = parseKeyFile(text)
@@ -30,6 +34,8 @@ export const writeKeyFile = async (
   const isWritten = await writeSecretFile(path, formatKeyFile(pair), options)
   return isWritten ? ok(undefined) : fail('forbidden', `key file ${path} already exists and was not overwritten`)
 }
+
+const RAW_KEY_BYTES = 32
 
 const textOf = (path: string): string | undefined => {
   try {

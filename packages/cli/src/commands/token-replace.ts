@@ -1,10 +1,11 @@
+import { rm } from 'node:fs/promises'
 import type { TokenJson } from '@rollcall/answers'
 import { CLUSTER_TOKEN_PREFIX, formatTeamToken, KEPT_CHILDREN_MAX, parseTeamToken } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { clusterKey } from '../credentials/cluster-key.ts'
 import { clusterTokenId, listClusterTokens, liveChildrenIn } from '../credentials/cluster-tokens.ts'
-import { notesOn, prepareClusterToken } from '../credentials/new-token.ts'
+import { keyAdvice, notesOn, prepareClusterToken } from '../credentials/new-token.ts'
 import { rightsOf } from '../credentials/own-token.ts'
 import { listTeams, type TeamKeyOptions, teamKey } from '../credentials/teams.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
@@ -13,7 +14,7 @@ import { withDataOptions } from '../local/data-folder.ts'
 import { counted } from '../output/counted.ts'
 import { requireDone, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import { CommandError, EXIT, OutputError, UsageError } from '../program/failure.ts'
 import { collect, words } from '../program/options.ts'
 
 interface Options extends TeamKeyOptions, StrictOptions {
@@ -87,7 +88,15 @@ export const tokenReplace = (
     // that the cluster then refuses must not get into the file of a watcher, which uses the last one.
     const printsFirst = overlap === 0
     if (printsFirst) {
-      await print()
+      await print().catch(async (error: unknown) => {
+        if (minted.key_file !== undefined) await rm(minted.key_file)
+        throw error instanceof OutputError
+          ? new OutputError(context.outputFailure.reason, {
+              isSecret: true,
+              remedy: `Nothing was changed, and ${old.id} still works.`,
+            })
+          : error
+      })
       context.changed(`printed the new token ${minted.id}`)
       context.ifUnfinished(
         `If \`rollcall token list --cluster\` shows ${minted.id}, it has replaced ${old.id}. If not, ${old.id} still works: delete the new token where you have saved it, and repeat the command.`,
@@ -95,7 +104,7 @@ export const tokenReplace = (
     } else {
       const keyOption = team === undefined && options.key !== false && old.teams.length > 0 ? ' --no-key' : ''
       context.ifUnfinished(
-        `Nobody has ${minted.id}, and ${old.id} works until ${endsAt}. Run \`rollcall token replace ${minted.id}${keyOption}\` with the same options, or repeat this command if the cluster has no such token.`,
+        `${keyAdvice(minted)}Nobody has ${minted.id}, and ${old.id} works until ${endsAt}. Run \`rollcall token replace ${minted.id}${keyOption}\` with the same options, or repeat this command if the cluster has no such token.`,
       )
     }
     const spread = await grant()

@@ -56,8 +56,8 @@ export interface Revocation {
   readonly spread: ConfirmationJson
   /** The token of the admin who has revoked it, or `itself` for the token or its parent. Undefined for the cluster key. */
   readonly by?: string
-  /** Only for `itself`, if the node can tell. */
-  readonly hasInstances?: boolean | undefined
+  /** Only for `itself`. Null if the node cannot tell. */
+  readonly hasInstances?: boolean | null | undefined
 }
 
 /**

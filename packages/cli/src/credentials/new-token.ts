@@ -153,10 +153,13 @@ export const mintClusterToken = async (
   const { minted, grant } = await ('signer' in signer
     ? prepareChild(context, signer, rights)
     : prepareClusterToken(context, signer, rights))
-  context.ifUnfinished(unprintedAdvice(minted.id))
+  context.ifUnfinished(keyAdvice(minted) + unprintedAdvice(minted.id))
   warnOfUnconfirmed(context, await grant())
   return minted
 }
+
+/** A file that `--key` has named would be in the way of a repetition. */
+export const keyAdvice = ({ key_file: file }: Minted): string => (file === undefined ? '' : `Delete ${file}. `)
 
 export const unprintedAdvice = (id: string): string =>
   `Nobody has that token. Repeat the command for another one, and tidy up with \`rollcall token revoke ${id}\`.`

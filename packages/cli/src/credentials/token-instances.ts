@@ -60,7 +60,7 @@ export const revokeWithInstances = async (context: Context, text: string, option
       ...(children.length > 0 && { children }),
       entries,
       removed,
-      complete: doubts.length === 0,
+      complete: doubts.length === 0 && !job.hasInstances,
       unanswered: last.unanswered,
       gaps: last.gaps,
       ...spreadJson(spread),
@@ -73,6 +73,7 @@ export const revokeWithInstances = async (context: Context, text: string, option
   if (choice !== 'keep')
     requireNoneLeft(job, job.hasInstances ? 'instances' : entries.length > 0 && !removes ? count : undefined, doubts)
   requireDone(context, options, { spread })
+  if (job.hasInstances) context.warn('the token has registered instances, which only an admin can list')
   for (const doubt of doubts) context.warn(`the token may have registered further instances: ${doubt}`)
   return EXIT.ok
 }
@@ -106,7 +107,7 @@ const requireNoneLeft = ({ id, by, options }: Job, left: string | undefined, dou
     throw new CommandError({
       code: 'instances_left',
       exit: EXIT.failed,
-      message: `${left} that it registered can still get requests`,
+      message: `${left} that it registered can still get requests${doubts.length > 0 ? `, and there may be more: ${doubts.join('; ')}` : ''}`,
       remedy: `${who} ${again}, or else say --keep-instances.`,
     })
   if (doubts.length > 0 && options.strict !== false)
@@ -127,7 +128,10 @@ const doubtsIn = ({ problem, has_more: hasMore, unanswered, gaps }: Found): read
 
 /** The token is revoked by now, so a node that cannot tell must not hide that. */
 const instancesOf = async ({ context, id, by, hasInstances }: Job): Promise<Found> => {
-  if (by === 'itself') return hasInstances === false ? NONE : { ...NONE, problem: 'only an admin can list them' }
+  if (by === 'itself')
+    return typeof hasInstances === 'boolean'
+      ? NONE
+      : { ...NONE, problem: 'a node is silent or gone, and only an admin can see which' }
   try {
     const page = await readChanges(context, { registered_by: `token:${id}`, limit: '1000' }, by)
     // One token can both register an instance and take it over.

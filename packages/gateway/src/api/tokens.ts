@@ -113,7 +113,7 @@ export const tokenRoutes: readonly Route[] = [
       if (!outcome.ok || (isOperator(request.principal) && !isOwn(request.principal, body.id))) return outcome
       const { changes, hasMore, unanswered, gone } = await instancesOfToken(context, body.id, { sinceMs: 0, limit: 1 })
       const isKnown = changes.length > 0 || (!hasMore && unanswered.length + gone.length === 0)
-      return ok({ ...outcome.value, ...(isKnown && { has_instances: changes.length > 0 }) })
+      return ok({ ...outcome.value, has_instances: isKnown ? changes.length > 0 : null })
     },
   }),
   unroutingRoute,
@@ -153,7 +153,12 @@ const admissionOf = ({ registry, clock }: GatewayContext, child: SignedChild): R
 const revocationOf = (registry: Registry, caller: Principal, id: string): Result<RulePlan> => {
   const [{ tokens }, subject] = [registry.cluster, TOKEN_SUBJECT + id]
   const denial = isOwn(caller, id) || isParent(caller, tokens.get(id)) ? undefined : changerDenial(registry, caller)
-  if (denial !== undefined) return denial
+  const isOfParent = tokens.get(caller.subject.slice(TOKEN_SUBJECT.length))?.scopes.includes('mint') === true
+  // The same for a typo and for the token of another, so that it tells nobody which ids exist.
+  if (denial !== undefined)
+    return isOfParent
+      ? fail('forbidden', `your token has no child ${id}; \`rollcall token list --cluster\` shows its children`)
+      : denial
   // The caller may be repeating a revocation that had not spread.
   if (tokens.isRevoked(id)) return ok({ drafts: [], deeds: [] })
   const deed = { action: 'revoke', subject, ...aboutToken(id, tokens.get(id)) }
