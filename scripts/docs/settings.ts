@@ -26,7 +26,7 @@ const COMMON = [
   'http.public_url',
   'http.trust_proxy',
   'mesh.listen',
-  'mesh.announce',
+  'node.address',
   'access.read',
   'registration.policy',
   'alerts.webhook_url',

@@ -98,11 +98,12 @@ test('a damaged handover, or that of another cluster, changes nothing and says w
   await assert.rejects(a.start(), /`rollcall cluster invite 12D3\w+` in ROLLCALL_JOIN/)
 })
 
-test('a node whose key file was only swapped says how to replace the key', async () => {
+test('a node whose key file was swapped for one without a handover says how to replace the key', async () => {
   await reset()
   const shared = join(folder, 'shared')
   mkdirSync(shared)
-  copyFileSync(join(first, 'cluster.key'), join(shared, 'cluster.key'))
+  const { handover: _, ...bare } = JSON.parse(readFileSync(join(first, 'cluster.key'), 'utf8'))
+  writeFileSync(join(shared, 'cluster.key'), JSON.stringify(bare))
   const setting = `mesh.cluster_key_file=${join(shared, 'cluster.key')}`
   await assert.rejects(
     a.start(setting),
@@ -141,11 +142,11 @@ test('a node that has missed a handover takes the next one, and an older file be
   await a.stop()
 })
 
-test('a backup without the key of its node opens on a new disk with the new key and the handover', async () => {
+test('C10h: a backup without the key of its node opens on a new disk with only the new key', async () => {
   await a.stop()
   rmSync(a.data, { recursive: true })
   await restoreBackup(online, a.data, { replace: false })
-  cpSync(first, a.data, { recursive: true })
+  copyFileSync(join(first, 'cluster.key'), join(a.data, 'cluster.key'))
   assert.equal(await stateAfterStart(), 'new')
   rmSync(a.data, { recursive: true })
   mkdirSync(a.data)

@@ -1,4 +1,5 @@
 /** Nodes that `cluster init` admits, and that never see the cluster key. The tests build on each other. */
+
 import assert from 'node:assert/strict'
 import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -44,8 +45,9 @@ test('C11: a missing key, a swapped key and a damaged handover change nothing, a
   const refused = (pattern) => machines.refused(initOf('c', 'b'), withKeyIn(wrong), pattern)
   await refused(/must be admitted, but the cluster key at \S+ is missing/)
   mkdirSync(wrong)
-  copyFileSync(join(next, 'cluster.key'), join(wrong, 'cluster.key'))
+  writeFileSync(join(wrong, 'cluster.key'), Buffer.alloc(32, 1))
   await refused(/is not the cluster key of the node .* `rollcall cluster rekey`/)
+  copyFileSync(join(next, 'cluster.key'), join(wrong, 'cluster.key'))
   copyFileSync(join(rival, 'handover'), join(wrong, 'handover'))
   await refused(/is not the cluster key of the node/)
   writeFileSync(join(wrong, 'handover'), readFileSync(join(next, 'handover')).subarray(1))
@@ -89,8 +91,10 @@ test('a backup from before the new key opens on an empty volume', async () => {
   await machines.done('team token payments', { key: next, at })
 })
 
-test('C10e: beside the new key alone, such a backup does not open under the old one', async () => {
+test('C10e, C10h: beside the new key alone, such a backup opens under that key, and not under the old one', async () => {
   await restoreBackup(inFolder('with-key.backup'), inFolder('stale'), { replace: false })
   rmSync(join(next, 'handover'))
-  await machines.refused(initOf('stale'), withKeyIn(next), /is not the one that has signed/)
+  await machines.done(initOf('stale'), withKeyIn(next))
+  const { cluster_public_key: key } = JSON.parse(readFileSync(inFolder('stale/membership.json'), 'utf8'))
+  assert.equal(key, JSON.parse(readFileSync(inFolder('restored/membership.json'), 'utf8')).cluster_public_key)
 })

@@ -26,10 +26,10 @@ test('an invitation names the port at which the node listens, unless another is 
   const invited = async (flags) =>
     JSON.parse((await cluster.command(`cluster invite --json --data ${data}${flags}`)).stdout).addresses.join()
   const [port] = /\/tcp\/\d+/.exec(a.meshAddresses[0])
-  await until(10_000, 'the port', async () => (await invited(' --address host')) === `/dns4/host${port}/ws`)
+  await until(10_000, 'the port', async () => (await invited(' --address host')) === `/dns/host${port}/ws`)
   assert.equal(await invited(''), `/ip4/127.0.0.1${port}/ws`)
   for (const flags of [':7', ' --set mesh.listen=/ip4/0.0.0.0/tcp/7/ws'])
-    assert.equal(await invited(` --address host${flags}`), '/dns4/host/tcp/7/ws')
+    assert.equal(await invited(` --address host${flags}`), '/dns/host/tcp/7/ws')
 })
 
 test('after the loss of all nodes, the steps that restore prints lead to a healthy cluster', async (t) => {

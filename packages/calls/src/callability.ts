@@ -171,6 +171,13 @@ export class Callability {
     return known.hasDown
   }
 
+  lacksTunnels(): boolean {
+    return this.#offers.all().some(({ entities }) => {
+      const running = entities.filter(isRouted)
+      return running.length > 0 && !running.some((entity) => this.#relay.has(tunnelOf(entity)))
+    })
+  }
+
   #withPermitted(caller: Principal, usable: OfferedService): OfferedService {
     const { registry } = this
     if (usable.entities.every((entity) => decideByRules(registry, caller, entity, undefined) === UNLIMITED))

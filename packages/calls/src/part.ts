@@ -89,6 +89,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
         refusedTools: (entities, caller) => refusedTools(host.registry, entities, caller),
         goneNodes: () => gaps.list(),
         blocked: () => callability.blocked(),
+        lacksTunnels: () => callability.lacksTunnels(),
         awaitingApproval: () => approvals.awaited(),
         passesAtPeers: (service) => passesAtPeers(host, service),
       },

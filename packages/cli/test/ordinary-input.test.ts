@@ -50,7 +50,7 @@ test(
       ['http.public_url', 'HTTPS://A.example/registry/', 'https://a.example/registry'],
       ['http.public_url', 'node-a:8080', 'http://node-a:8080'],
       ['security.cors_origins', 'https://A.example/, http://b:80,', '["https://a.example","http://b"]'],
-      ['mesh.join', 'b:9001 wss://[::1]/', '["/dns4/b/tcp/9001/ws","/ip6/::1/tcp/443/wss"]'],
+      ['mesh.join', 'b:9001 wss://[::1]/', '["/dns/b/tcp/9001/ws","/ip6/::1/tcp/443/wss"]'],
       ['mesh.join', '["/dns4/b/tcp/1/ws/"]', '["/dns4/b/tcp/1/ws"]'],
       ['node.data_dir', '~/data', desk.path('data')],
     ] as const
@@ -216,7 +216,7 @@ test(
     const invite = (...addresses: readonly string[]) =>
       desk.call(['cluster', 'invite', '--data=.', ...addresses.map((address) => `--address=${address}`)])
     const invited = parseInvitation(`"${(await invite('[::1]:7', 'node-a')).stdout.trim()}"\r`)
-    assert.deepEqual(invited.ok && invited.value.addresses, ['/ip6/::1/tcp/7/ws', '/dns4/node-a/tcp/9001/ws'])
+    assert.deepEqual(invited.ok && invited.value.addresses, ['/ip6/::1/tcp/7/ws', '/dns/node-a/tcp/9001/ws'])
     assert.match((await invite('0.0.0.0')).stderr, /no node can connect/)
     assert.match((await invite(...Array.from({ length: 17 }, (_, n) => `n${n}`))).stderr, /at most 16/)
     writeFileSync('cluster.key', `${'ab'.repeat(32)}\n`)

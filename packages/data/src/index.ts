@@ -1,7 +1,7 @@
 /** The data directory of a node: its key, the store with its migrations, and backups. */
 export * from './backup/backup-error.ts'
 export { type BackupPart, backupHeader, decodeBackup, encodeBackup, type Pair } from './backup/format.ts'
-export type { BackupSummary } from './backup/inspect-backup.ts'
+export { type BackupSummary, inspectBackup } from './backup/inspect-backup.ts'
 export * from './backup/make-backup.ts'
 export * from './backup/restore-backup.ts'
 export * from './file-names.ts'

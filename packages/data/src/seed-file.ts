@@ -37,9 +37,9 @@ export const wrongLength = (content: Uint8Array): string => {
 }
 
 /** Reads a file without checking its length. Returns undefined if it is missing. */
-export const readSeedFile = async (path: string): Promise<Uint8Array | undefined> => {
+export const readSeedFile = async (path: string, mibMax?: number): Promise<Uint8Array | undefined> => {
   try {
-    return new Uint8Array(readInputFile(path))
+    return new Uint8Array(readInputFile(path, mibMax))
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return undefined
     throw error

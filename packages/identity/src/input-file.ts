@@ -6,25 +6,25 @@ import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 const FILE_MIB_MAX = 4
 const CHUNK_BYTES = 64 * 1024
 
-const tooLarge = (name: string): Error =>
-  new Error(`${name} is larger than ${FILE_MIB_MAX} MiB; check that it is the right file`)
+const tooLarge = (name: string, mibMax = FILE_MIB_MAX): Error =>
+  new Error(`${name} is larger than ${mibMax} MiB; check that it is the right file`)
 
 /**
  * Reads a file, a pipe or a device. Stops at the limit, because only files have a known size.
  * @throws Error if the path is a directory or the content is too large, or another file system error.
  */
-export const readInputFile = (path: string): Buffer => {
+export const readInputFile = (path: string, mibMax: number = FILE_MIB_MAX): Buffer => {
   const file = openSync(path, 'r')
   try {
     const chunk = Buffer.alloc(CHUNK_BYTES)
     const parts: Buffer[] = []
-    for (let size = 0; size <= FILE_MIB_MAX * 2 ** 20;) {
+    for (let size = 0; size <= mibMax * 2 ** 20;) {
       const length = readSync(file, chunk)
       if (length === 0) return Buffer.concat(parts)
       parts.push(Buffer.from(chunk.subarray(0, length)))
       size += length
     }
-    throw tooLarge(path)
+    throw tooLarge(path, mibMax)
   } catch (error) {
     // Docker creates a directory for a mounted file that is missing. Node's message does not contain the path.
     if (error instanceof Error && 'code' in error && error.code === 'EISDIR')

@@ -11,6 +11,8 @@ export interface CallsPort {
   refusedTools(entities: readonly EntityView[], caller: Principal): readonly RefusedTool[] | undefined
   /** Returns the services that have a healthy instance, but to which no call passes. */
   blocked(): readonly BlockedService[]
+  /** Returns true if a service runs, and neither this node nor a peer has a tunnel to any of its instances. */
+  lacksTunnels(): boolean
   /** Returns the services with definitions that an admin has yet to approve. It reads all tools, so ask rarely. */
   awaitingApproval(): readonly UnapprovedService[] | 'off' | 'unknown'
   /** Returns true if another node could pass a call, so that the fault is in the view of this one. Never rejects. */

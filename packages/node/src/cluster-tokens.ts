@@ -1,9 +1,10 @@
 import { hash } from 'node:crypto'
 import { type Clock, type Cluster, type ClusterToken, holder, type Principal } from '@rollcall/core'
 import { type TokenSource, UNKNOWN_TOKEN } from '@rollcall/http'
+import type { Failure } from '@rollcall/protocol'
 import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
 
-const UNSYNCED = fail('node_not_ready', 'cannot check the token: this node has not yet synced with the cluster')
+const cannotCheck = (reason: string): Failure => fail('node_not_ready', `cannot check the token: ${reason}`)
 
 /** Accepts the tokens of `rollcall token mint --cluster`, and their children. */
 export const clusterTokens = (
@@ -36,7 +37,7 @@ export const clusterTokens = (
       if (token === undefined) {
         // A node that is catching up may not have the token yet. Its clients should try another node.
         const readiness = cluster.readiness('reads')
-        return readiness.ready ? UNKNOWN_TOKEN : fail('node_not_ready', `cannot check the token: ${readiness.reason}`)
+        return readiness.ready ? UNKNOWN_TOKEN : cannotCheck(readiness.reason)
       }
       const { id, expiresAtMs, replacedBy, child } = token
       if (cluster.tokens.isRevoked(id)) {
@@ -48,7 +49,9 @@ export const clusterTokens = (
         return fail('unauthenticated', `the token ${id} expired at ${new Date(expiresAtMs).toISOString()}${successor}`)
       }
       cluster.tokens.noteUse(token)
-      return cluster.knowsRevocations() ? holderOf(token) : UNSYNCED
+      if (cluster.knowsRevocations()) return holderOf(token)
+      const readiness = cluster.readiness('reads')
+      return cannotCheck(readiness.ready ? 'this node has not yet synced with the cluster' : readiness.reason)
     },
   }
 }

@@ -5,11 +5,13 @@
  * process.exitCode = await runNode({ config: '/etc/rollcall/node.toml', set: ['log.level=debug'] })
  */
 
-export { VERSION } from '@rollcall/settings'
+export { multiaddrOf, VERSION } from '@rollcall/settings'
 export * from './admin-tokens.ts'
 export * from './config/index.ts'
 export { checkAccess } from './default-access.ts'
 export * from './membership/index.ts'
+export { handoverIn } from './rekey/follow-handover.ts'
+export type { Handover } from './rekey/handover-file.ts'
 export * from './rekey/make-handover.ts'
 export * from './rekey/review.ts'
 export * from './run.ts'

@@ -30,6 +30,7 @@ import { IndexFile } from './index-file.ts'
 import { AddressBook } from './membership/address-book.ts'
 import { listsMembers } from './membership/founding.ts'
 import { establishMembership, type Invitation } from './membership/index.ts'
+import { takeDecisions } from './membership/invitation.ts'
 import { MODULES } from './modules.ts'
 import { OwnToken } from './own-token.ts'
 import { meshSettings, runtimeSettings } from './part-settings.ts'
@@ -44,6 +45,7 @@ import {
   startMetricsServer,
 } from './telemetry/index.ts'
 import { openTls } from './tls-files.ts'
+import { startUpkeep } from './upkeep.ts'
 import { readWordVectors } from './word-vectors.ts'
 
 export interface RunningNode {
@@ -179,6 +181,7 @@ const compose = async (
     ...(await searchFiles),
     answerModule: (protocol, body, from) => parts.answer(protocol, body, from),
     relayAddress: () => parts.ports.relay?.address,
+    lacksTunnels: () => parts.ports.calls?.lacksTunnels() === true,
     printLink: (link) => log.record('audit', { audit: auditRecordJson(link) }),
     onFault: throwUnhandled,
   })
@@ -191,6 +194,7 @@ const compose = async (
 
   at('modules')
   const { registry } = runtime
+  await takeDecisions(invitation, membership, registry.cluster, log)
   const ownToken = new OwnToken({ config, nodeId: key.nodeId, log, stack })
   const sources: readonly TokenSource[] = [
     clusterTokens(registry.cluster, clock),
@@ -209,6 +213,8 @@ const compose = async (
     fullNodeUrls: config.node.mode === 'edge' ? () => runtime.fullNodeUrls() : undefined,
   }
   registry.cluster.policy.subscribe(() => host.authenticator.onGrantsChanged())
+  const backup = (): AsyncIterable<Uint8Array> =>
+    encodeBackup({ header: backupHeader(key.nodeId), key: undefined, pairs: store.snapshot() })
   const atStop = stack.push.bind(stack)
   const gateway = createGateway({
     ...host,
@@ -217,7 +223,7 @@ const compose = async (
     addPeer: (address) => addPeer(mesh, address),
     drain: () => runtime.drain(),
     resume: () => runtime.resume(),
-    backup: () => encodeBackup({ header: backupHeader(key.nodeId), key: undefined, pairs: store.snapshot() }),
+    backup,
   })
   ownToken.save({ at: http, url }, parts.ports.relay?.address?.url)
   stack.push('API', () => gateway.stop())
@@ -230,6 +236,7 @@ const compose = async (
   await parts.start(atStop, indexed)
   await indexed()
   allocateYoung()
+  startUpkeep({ config, cluster: registry.cluster, tls, clock, log, backup }, stack)
 
   const about = { version: VERSION, node_id: key.nodeId }
   metrics.gauge('build_info', 1, { ...about, nodejs_version: process.version, node: name, mode: config.node.mode })
@@ -285,8 +292,10 @@ const createMember = async (config: Config, { invitation, store, at, adapters, .
   const { certificate, addresses, members } = membership
   const peers = [...new Set([...config.mesh.join, ...addresses])]
   const settings = { ...meshSettings(config), join: peers, remembered: members, privateKeySeed: key.seed, certificate }
-  const own = [...settings.listen, ...settings.announce]
-  const isOther = (address: string): boolean => !own.includes(address) && !address.endsWith(`/p2p/${key.nodeId}`)
+  const spelled = (address: string): string => address.replace(/^\/dns[46]\//, '/dns/')
+  const own = [...settings.listen, ...settings.announce].map(spelled)
+  const isOther = (address: string): boolean =>
+    !own.includes(spelled(address)) && !address.endsWith(`/p2p/${key.nodeId}`)
   const joins = peers.some(isOther) || members.length > 0 || (await listsMembers(store))
   return { key, mesh: await adapters.createMesh({ ...common, ...settings }), membership, joins }
 }

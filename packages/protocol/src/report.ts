@@ -59,6 +59,8 @@ export interface Report {
   readonly members: number
   /** Members from which the node receives no status. */
   readonly missing: readonly NodeId[]
+  /** Full members whose status reaches this full node only through others (S3d). */
+  readonly unconnected: readonly NodeId[]
   /** Ids of the tokens that the node has seen lately, and that expire soon. */
   readonly expiringTokens: readonly string[]
   /** Members whose key two processes use. */
@@ -144,6 +146,7 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
     layout: (addresses) => addresses,
     read: (reader, name) => reader.list(name, REPORT_ADDRESSES_MAX, (items) => items.text('address', NAME_CHARS_MAX)),
   },
+  unconnected: nodes,
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

@@ -99,6 +99,7 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     members: 2,
     missing: [node],
     expiringTokens: ['0123456789ab'],
+    unconnected: [],
     tokenless: ['192.0.2.7', '2001:db8::7'],
     duplicates: [],
   }

@@ -13,6 +13,7 @@ import type {
   RegistryState,
   Store,
 } from '@rollcall/core'
+import { isLeftBehind } from '@rollcall/core'
 import type { MemberSigner, NodeId, RelayAddress, Verifier } from '@rollcall/protocol'
 import { ClusterService } from './api/cluster.ts'
 import { DeveloperService } from './api/developers.ts'
@@ -83,6 +84,8 @@ export interface RuntimeInit {
   ) => Promise<Uint8Array> | Uint8Array | undefined
   /** Returns the address of the relay of this node, if it has one. */
   readonly relayAddress?: () => RelayAddress | undefined
+  /** Returns true if a callable service runs, and no node that this one reaches has a tunnel to it. */
+  readonly lacksTunnels?: () => boolean
   /** Gets each stored link of the audit chain while `log.audit` is on. */
   readonly printLink?: (link: AuditLink) => void
   /** Called once if an engine step throws. The state in memory is then undefined, so the process must exit. */
@@ -159,6 +162,7 @@ class NodeRuntime implements Runtime {
   readonly #timers: Timers
   /** A step left work for the next tick, which is already scheduled. */
   #hasMoreWork = false
+  #wasLeftBehind = false
 
   constructor(init: RuntimeInit, internals: Pick<RuntimeInside, 'state' | 'projection' | 'filters'>) {
     const { settings, store, clock } = init
@@ -297,6 +301,7 @@ class NodeRuntime implements Runtime {
       // Searches come first. The history counts the time until it has caught up as unknown.
       if (projection.isBuilt) this.#uptime.tick()
       this.#catalog.tick()
+      this.#moveIfLeftBehind()
     })
     this.#timers.every(settings.statusIntervalMs, () => {
       this.#peers.board.publish()
@@ -331,6 +336,16 @@ class NodeRuntime implements Runtime {
   fullNodeUrls(): readonly string[] {
     const { clock, mesh } = this.#init
     return fullNodeUrls({ state: this.inside.state, clock, mesh })
+  }
+
+  /** The other nodes would otherwise hear of these agents only after their next heartbeat has been refused here. */
+  #moveIfLeftBehind(): void {
+    const isBehind = isLeftBehind(this.#internals.state)
+    if (isBehind === this.#wasLeftBehind) return
+    this.#wasLeftBehind = isBehind
+    if (!isBehind) return this.#sessions.stay()
+    this.#init.log.error(`serving has stopped: ${this.#readiness.readProblem()}`)
+    this.#sessions.move(this.#cluster.otherUrls())
   }
 
   drain(): void {

@@ -153,6 +153,27 @@ test('S3c: a split is never healthy, also when the others count as dead, and for
     FAST,
   ))
 
+for (const [one, other] of [
+  [0, 1],
+  [0, 3],
+  [2, 3],
+])
+  test(`S3d: every node names the pair ${one} and ${other} while others must pass their gossip on`, () =>
+    withCluster(4, async (cluster) => {
+      const pair = [cluster.node(one).id, cluster.node(other).id]
+      cluster.network.cut(...pair)
+      await cluster.pass(20_000)
+      for (const node of cluster.nodes) {
+        const { converged, whole, healthy, reasons } = node.cluster()
+        assert.deepEqual({ converged, whole, healthy }, { converged: true, whole: true, healthy: false })
+        assert.match(reasons[0], new RegExp(`^node-${one} and node-${other} are not connected.*set node.address`))
+        assert.equal(reasons.filter((reason) => reason.includes('are not connected')).length, 1)
+      }
+      cluster.network.reconnect(...pair)
+      await cluster.pass(10_000)
+      for (const node of cluster.nodes) assert.equal(node.cluster().healthy, true)
+    }))
+
 test('S3, S3b: two nodes stay converged while both take writes all the time', () =>
   withCluster(2, async (cluster) => {
     const agents = agentsOf(8)

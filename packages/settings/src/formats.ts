@@ -1,6 +1,7 @@
 /** Parses text settings into one spelling, and describes their expected format. */
 import {
   formatHostPort,
+  isUnspecified,
   parseDeveloperId,
   parseHostPort,
   parseHttpUrl,
@@ -73,12 +74,21 @@ const readNetwork = (text: string): Reading<string> => {
 const readHost = (text: string): Reading<string> =>
   valid(/^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)[./]?$/.exec(text.toLowerCase())?.[1])
 
+const readMachine = (text: string): Reading<string> => {
+  const at = parseHostPort(text, { defaultPort: 0 })
+  if (text.includes('/')) return { cause: 'leave out the scheme and the path' }
+  if (!at.ok) return { cause: at.message }
+  if (at.value.port !== 0) return { cause: 'leave out the port; http.listen and mesh.listen have those' }
+  return isUnspecified(at.value.host) ? { cause: 'nobody can connect to it' } : { value: at.value.host }
+}
+
 export const FORMATS = {
   name_host: {
     words: 'a host name: 1 to 253 of a-z, 0-9, hyphens and dots',
     read: readHost,
   },
   optional_name_host: { words: 'empty or a host name such as agents.example.org', read: optional(readHost) },
+  optional_host: { words: 'empty, a host name or an IP address', read: optional(readMachine) },
   host_port: { words: 'HOST:PORT with a port from 0 to 65535', read: readListen },
   optional_host_port: { words: 'empty or HOST:PORT with a port from 0 to 65535', read: optional(readListen) },
   multiaddr: {

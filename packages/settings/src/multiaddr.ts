@@ -1,5 +1,7 @@
 /** Addresses of nodes in the mesh. */
+
 import { isIPv4, isIPv6 } from 'node:net'
+import type { HostPort } from '@rollcall/protocol'
 import { fail, ok, parseHostPort, parseNodeId, quoteText, type Result, withoutCredentials } from '@rollcall/protocol'
 
 const HOST_PROTOCOLS: Readonly<Record<string, (host: string) => boolean>> = {
@@ -38,6 +40,9 @@ export const parseMultiaddr = (written: string, defaultPort?: number): Result<st
   const port = transport === 'wss' ? 443 : defaultPort
   const at = parseHostPort(rest, port === undefined ? {} : { defaultPort: port })
   if (!at.ok) return at
-  const { host } = at.value
-  return ok(`/${isIPv4(host) ? 'ip4' : host.includes(':') ? 'ip6' : 'dns4'}/${host}/tcp/${at.value.port}/${transport}`)
+  return ok(multiaddrOf(at.value, transport))
 }
+
+/** A host name may lead to IPv4 or IPv6. */
+export const multiaddrOf = ({ host, port }: HostPort, transport = 'ws'): string =>
+  `/${isIPv4(host) ? 'ip4' : host.includes(':') ? 'ip6' : 'dns'}/${host}/tcp/${port}/${transport}`

@@ -16,12 +16,28 @@ export const NODE_SETTINGS = [
     reason: 'Name of this node in lists and logs. Other nodes see its first 100 characters. Empty: the host name.',
   },
   {
+    key: 'node.address',
+    kind: 'text',
+    format: FORMATS.optional_host,
+    default: '',
+    reason:
+      'Host name or IP address at which other machines reach this one. Unless they are set too, the node then listens on all interfaces, and http.public_url and mesh.announce are this address with the ports that it listens on.',
+  },
+  {
     key: 'node.data_dir',
     kind: 'text',
     path: true,
     default: './data',
     reason:
       'Directory for the key and the store of this node. Must be on persistent storage and used by one process only.',
+  },
+  {
+    key: 'node.backup_dir',
+    kind: 'text',
+    path: true,
+    default: '',
+    reason:
+      'Directory into which a full node writes a backup after each midnight (UTC). It keeps the last seven. Empty: no backups.',
   },
   {
     key: 'node.mode',
@@ -53,7 +69,7 @@ export const NODE_SETTINGS = [
     format: FORMATS.optional_url,
     default: '',
     reason:
-      'URL at which clients reach this node. Clients and nodes learn it for failover. Empty: the address in http.listen, with the host name for 0.0.0.0.',
+      'URL at which clients reach this node. Clients and nodes learn it for failover. Empty: as node.address says, or else the address in http.listen, with the host name for 0.0.0.0.',
   },
   {
     key: 'http.dashboard_url',
@@ -108,8 +124,7 @@ export const NODE_SETTINGS = [
     format: FORMATS.multiaddr,
     max: 16,
     default: [],
-    reason:
-      'Addresses to announce to other nodes instead of the listen addresses. Needed behind NAT and in containers.',
+    reason: 'Addresses to announce to other nodes instead of the listen addresses. Empty: as node.address says.',
   },
   {
     key: 'mesh.join',

@@ -66,7 +66,7 @@ export const rekey = ({ quick }) =>
       await pause(quick ? 1_000 : 10_000)
       await node.kill('SIGTERM')
       startedMs = Date.now()
-      await (await node.start()).ready()
+      await node.start()
     }
     endMs = Date.now() + (quick ? 10_000 : 45_000)
     await Promise.all(load)

@@ -9,6 +9,7 @@ export const withNodeOptions = (command: Command): Command =>
   command
     .option('--config <file>', 'node configuration file (TOML)')
     .option('--name <name>', 'name of the node')
+    .option('--address <host>', 'name at which other machines reach this one; the node then listens on all interfaces')
     .option('--data <dir>', 'data directory of the node')
     .option('--http <host:port>', 'listen address of the HTTP API')
     .option('--mesh <multiaddr>', 'listen address for other nodes')

@@ -23,7 +23,9 @@ export const withDataOptions = (command: Command): Command =>
 /** Loads the configuration of the node that the options name. @throws UsageError if it is invalid. */
 export const nodeConfig = async (context: Context, options: DataOptions): Promise<Config> => {
   const { loadConfig } = await import('@rollcall/node/config')
-  const loaded = loadConfig(options, await nodeEnvironment(options, context.environment))
+  // `cluster invite` has an option `--address` of its own.
+  const { address: _, ...ofNode }: NodeOptions = options
+  const loaded = loadConfig(ofNode, await nodeEnvironment(options, context.environment))
   if (!loaded.ok) throw new UsageError(loaded.problems.join(' '))
   for (const warning of loaded.warnings) context.warn(warning)
   return loaded.config

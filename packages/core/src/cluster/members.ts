@@ -66,6 +66,8 @@ export interface MemberSettings {
 
 export class Members {
   readonly self: NodeId
+  /** Members that have shown a certificate of a cluster key which this node does not know, since their last status (C10f). */
+  readonly withNewKey: Set<NodeId> = new Set()
   readonly #members = new Map<NodeId, Member>()
   readonly #settings: MemberSettings
   /** Peers that sent an entry from the future since the last sync with them. */
@@ -81,7 +83,7 @@ export class Members {
     return this.#members.get(id)
   }
 
-  all(): IterableIterator<Member> {
+  all(): MapIterator<Member> {
     return this.#members.values()
   }
 
@@ -91,6 +93,7 @@ export class Members {
 
   forget(id: NodeId): void {
     this.#members.delete(id)
+    this.withNewKey.delete(id)
     this.#rejected.delete(id)
     this.#duplicateMs.delete(id)
   }
@@ -128,6 +131,7 @@ export class Members {
     member.status = status
     member.name = status.name
     member.hasOldKey = undefined
+    this.withNewKey.delete(node)
     member.heardMs = now.monotonicMs
     // Without a connection, another member could have delayed the status, so its clock value is not reliable.
     member.clockOriginMs = now.isConnected ? status.clockMs - now.monotonicMs : undefined
@@ -150,6 +154,12 @@ export class Members {
     member.reportMs = monotonicMs
     member.supported = report.supported
     member.isLeaving = report.isLeaving
+  }
+
+  /** A member that has yet to follow this node's handover does not count, so a retired key has no effect here. */
+  noteNewKey(node: NodeId): void {
+    const member = this.#members.get(node)
+    if (member !== undefined && !member.hasOldKey) this.withNewKey.add(node)
   }
 
   /** Records that two processes use the key of a node, which may be this one (C8). */

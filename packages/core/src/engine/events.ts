@@ -104,6 +104,8 @@ export type RegistryInput =
   | { readonly type: 'report'; readonly peer: NodeId; readonly report: Report }
   /** A status shows that an earlier process of this node is still running (C8). */
   | { readonly type: 'duplicate_node'; readonly node: NodeId }
+  /** A node has proved its id on a connection, with the certificate of neither this cluster key nor a retired one (C10f). */
+  | { readonly type: 'new_key'; readonly node: NodeId }
   /** This node has caught up after its start (S4). */
   | { readonly type: 'ready' }
   /** Deletes dormant tombstones at the disk limit (T7). */

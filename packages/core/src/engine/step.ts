@@ -79,6 +79,8 @@ const processEvent = (context: StepContext, event: RegistryInput): void => {
       return receiveReport(context, event)
     case 'duplicate_node':
       return context.state.members.noteDuplicate(event.node, context.monotonicMs)
+    case 'new_key':
+      return context.state.members.noteNewKey(event.node)
     case 'ready':
       return becomeReady(context)
     case 'drop_dormant':

@@ -85,7 +85,8 @@ const keyOf = async (file: string): Promise<Uint8Array | undefined> => {
   return undefined
 }
 
-const membersOf = async (file: string): Promise<RestoreSummary['members']> => {
+/** Returns the other nodes at the time of the backup. */
+export const membersOf = async (file: string): Promise<RestoreSummary['members']> => {
   const members = []
   for await (const part of partsOf(file)) {
     if (part.kind !== 'pair' || part.pair[0] !== 'member') continue

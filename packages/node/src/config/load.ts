@@ -1,7 +1,9 @@
 /** Loads the configuration from flags, environment, file and defaults, and validates it. */
+
 import { homedir, hostname } from 'node:os'
 import { parsePath } from '@rollcall/identity/node'
 import { configOf, type SettingValue } from '@rollcall/settings'
+import { deriveAddresses } from './addresses.ts'
 import { contradictions } from './relations.ts'
 import { type Config, SETTINGS, type SettingKey } from './settings.ts'
 import { fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
@@ -51,6 +53,7 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
     sources.set(setting.key, source)
   }
   if (values.get('node.name') === '') values.set('node.name', hostname())
+  deriveAddresses(values, sources)
   const warnings: string[] = []
   if (fileWarning !== undefined) warnings.push(`the path of the configuration file ${fileWarning}.`)
   warnings.push(...[...remarks.values()].flat(), ...unknownVariables(environment).map(({ warning }) => warning))

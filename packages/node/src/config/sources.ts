@@ -24,6 +24,7 @@ export interface NodeOptions {
   /** Path of a TOML file. */
   readonly config?: string
   readonly name?: string
+  readonly address?: string
   readonly data?: string
   /** HOST:PORT. */
   readonly http?: string
@@ -118,6 +119,7 @@ export const fromEnvironment = (environment: Environment): Gathered =>
 export const fromFlags = (options: NodeOptions): Gathered => {
   const named: readonly (readonly [key: SettingKey, flag: string, text: string | undefined])[] = [
     ['node.name', '--name', options.name],
+    ['node.address', '--address', options.address],
     ['node.data_dir', '--data', options.data],
     ['http.listen', '--http', options.http],
     ['mesh.listen', '--mesh', options.mesh],

@@ -15,6 +15,8 @@ export class ClusterKeyError extends Error {
 export interface ClusterKey extends Signer {
   /** Returns the private key of a team. That of a team which is older than this key cannot derive from it, and is in its file. */
   teamSeed(name: string): Uint8Array
+  /** Returns the handover with which this key has replaced another. With it, the key alone opens an older backup. */
+  handover(): Uint8Array | undefined
 }
 
 export interface ClusterKeyFile {
@@ -28,9 +30,12 @@ export const clusterKeyFile = ({ mesh, node }: Config): ClusterKeyFile => {
   return { path: join(node.dataDir, CLUSTER_KEY_FILE), isChosen: false }
 }
 
+/** A handover takes about 40 MiB at the limit of 100,000 rules. */
+const FILE_MIB_MAX = 256
+
 /** Reads the cluster key. Returns undefined if the file is missing. */
 export const readClusterKey = async (path: string): Promise<ClusterKey | undefined> => {
-  const seed = await readSeedFile(path)
+  const seed = await readSeedFile(path, FILE_MIB_MAX)
   return seed === undefined ? undefined : signerOf(path, seed)
 }
 
@@ -48,14 +53,27 @@ export const createClusterKey = async (path: string): Promise<ClusterKey> => {
 const FORMAT = 1
 
 /** Formats the file of a key that replaces another. The first key of a cluster is only its 32 bytes. */
-export const formatClusterKey = (seed: Uint8Array, teams: ReadonlyMap<string, Uint8Array>): string => {
+export const formatClusterKey = (
+  seed: Uint8Array,
+  teams: ReadonlyMap<string, Uint8Array>,
+  handover: Uint8Array,
+): string => {
   const ofTeams = Object.fromEntries([...teams].map(([name, one]) => [name, base16(one)]))
-  return `${JSON.stringify({ format: FORMAT, cluster_key: base16(seed), team_keys: ofTeams }, undefined, 2)}\n`
+  const content = { format: FORMAT, cluster_key: base16(seed), team_keys: ofTeams, handover: handover.toBase64() }
+  return `${JSON.stringify(content, undefined, 2)}\n`
 }
 
-const clusterKeyOf = (seed: Uint8Array, teams: ReadonlyMap<string, Uint8Array> = new Map()): ClusterKey => {
+export const clusterKeyOf = (
+  seed: Uint8Array,
+  teams: ReadonlyMap<string, Uint8Array> = new Map(),
+  handover?: string,
+): ClusterKey => {
   const signer = nativeSigner(seed)
-  return { ...signer, teamSeed: (name) => teams.get(name) ?? teamSeed(signer, name) }
+  return {
+    ...signer,
+    teamSeed: (name) => teams.get(name) ?? teamSeed(signer, name),
+    handover: () => (handover === undefined ? undefined : Buffer.from(handover, 'base64')),
+  }
 }
 
 const signerOf = (path: string, seed: Uint8Array): ClusterKey => {
@@ -75,9 +93,14 @@ const parseClusterKey = (path: string, text: string): ClusterKey => {
     const seed = typeof digits === 'string' ? fromBase16(digits) : undefined
     return seed?.length === SEED_BYTES ? seed : damaged(`${name} is not ${2 * SEED_BYTES} hexadecimal digits`)
   }
-  const { format, cluster_key: own, team_keys: teams } = parseJsonObject(text) ?? damaged('it is not complete JSON')
+  const {
+    format,
+    cluster_key: own,
+    team_keys: teams,
+    handover,
+  } = parseJsonObject(text) ?? damaged('it is not complete JSON')
   if (format !== FORMAT || !isJsonObject(teams))
     return damaged(`expected format ${FORMAT}; a newer version may have written it`)
   const seeds = Object.entries(teams).map(([name, one]) => [name, seedOf(`the key of the team ${name}`, one)] as const)
-  return clusterKeyOf(seedOf('cluster_key', own), new Map(seeds))
+  return clusterKeyOf(seedOf('cluster_key', own), new Map(seeds), typeof handover === 'string' ? handover : undefined)
 }

@@ -1,6 +1,7 @@
 export { MEMBERSHIP_FILE } from '@rollcall/data'
 export * from './cluster-key.ts'
 export * from './invitation.ts'
+export * from './invitation-list.ts'
 export * from './invite.ts'
 export * from './membership.ts'
 export type { Membership } from './saved-membership.ts'

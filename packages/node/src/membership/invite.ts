@@ -21,6 +21,7 @@ export interface Invited {
   readonly nodeId: NodeId
   readonly invitation: string
   readonly addresses: readonly string[]
+  readonly clusterKey: Uint8Array
 }
 
 /**
@@ -33,10 +34,10 @@ export const invite = async (config: Config, options: InviteOptions): Promise<In
   const nodeId = options.nodeId ?? nodeIdOf(nativeSigner(seed ?? new Uint8Array()).publicKey)
   const certificate = issueCertificate(cluster, nodeId, options.nowMs)
   const addresses = options.addresses ?? ownAddresses(config)
-  const invitation = formatInvitation({ seed, certificate, clusterKey: cluster.publicKey, addresses })
+  const invitation = formatInvitation({ seed, certificate, clusterKey: cluster.publicKey, addresses, decisions: [] })
   const read = parseInvitation(invitation)
   if (!read.ok) throw new ClusterKeyError(`an invitation holds at most ${ADDRESSES_MAX} addresses: ${read.message}`)
-  return { nodeId, invitation, addresses }
+  return { nodeId, invitation, addresses, clusterKey: cluster.publicKey }
 }
 
 /** Replaces `mesh.listen` by the address at which the node of this data directory listens, or last did. */

@@ -1,7 +1,8 @@
 /** Determines the key of a node, its cluster, and the certificate that proves its membership (C1, C4). */
+
 import { join } from 'node:path'
 import type { Log, Store } from '@rollcall/core'
-import { HANDOVER_FILE, loadNodeKey, MEMBERSHIP_FILE, type NodeKey } from '@rollcall/data'
+import { CLUSTER_KEY_FILE, HANDOVER_FILE, loadNodeKey, MEMBERSHIP_FILE, type NodeKey } from '@rollcall/data'
 import { equalBytes, issueCertificate, type NodeId, type Signer } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
 import { followHandover } from '../rekey/follow-handover.ts'
@@ -136,7 +137,7 @@ const withoutInvitation = async (
   // Without an objection, the store was restored without its node key, and this node cannot certify its new key.
   throw new ClusterKeyError(
     objection?.(key.nodeId) ??
-      `the saved certificate is not valid for the key of this node. Run on a member: rollcall cluster invite ${key.nodeId}`,
+      `the saved certificate is not valid for the key of this node. Run on a member: rollcall cluster invite ${key.nodeId}\nAfter a restore without any other node, put the latest ${CLUSTER_KEY_FILE} into ${config.node.dataDir} instead. One that rollcall 0.5.0 has made also needs the file ${HANDOVER_FILE} of its run.`,
   )
 }
 

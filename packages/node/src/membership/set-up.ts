@@ -3,12 +3,12 @@
  * It does not open the store of a member, because Compose repeats the set-up while nodes run.
  */
 import { existsSync } from 'node:fs'
-import { mkdir, readFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { createStore, HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
 import { writeSecretFile } from '@rollcall/identity/node'
 import { equalBytes, type NodeId } from '@rollcall/protocol'
-import { type Found, isOfCluster, keyOf, readHandover, retiredBy } from '../rekey/follow-handover.ts'
+import { type Found, handoverIn, isOfCluster, keyOf, readHandover, retiredBy } from '../rekey/follow-handover.ts'
 import { startError } from '../start-error.ts'
 import { isValid } from './certificate.ts'
 import { type ClusterKey, ClusterKeyError, clusterKeyFile, createClusterKey, readClusterKey } from './cluster-key.ts'
@@ -43,10 +43,10 @@ type SetUpInit = Pick<MembershipInit, 'config' | 'nowMs' | 'log'>
 /** @throws ClusterKeyError */
 export const setUpNodes = async (init: SetUpInit, dataDirs: readonly string[]): Promise<SetUp> => {
   const file = clusterKeyFile(init.config)
-  const handover = await readHandover(join(dirname(file.path), HANDOVER_FILE))
   const folders = await Promise.all(dataDirs.map(readFolder))
   requireDistinct(folders, file.path)
   const found = await readClusterKey(file.path)
+  const handover = (await readHandover(join(dirname(file.path), HANDOVER_FILE))) ?? (await handoverIn(found, file.path))
   const isNew = found === undefined && handover === undefined && dataDirs.every(isUnused)
   const retiredKeys = [
     ...folders.flatMap(({ saved }) => saved?.retiredKeys ?? []),
@@ -139,5 +139,5 @@ const requireOneCluster = async (
 /** Returns true if it wrote the file. A node that has the new key needs it only for a restore, and may hold a later one. */
 const passOn = async (handover: Found, { dataDir, saved }: Folder): Promise<boolean> => {
   const overwrite = saved !== undefined && isAmong(retiredBy(handover), saved.clusterKey)
-  return writeSecretFile(join(dataDir, HANDOVER_FILE), await readFile(handover.path), { overwrite })
+  return writeSecretFile(join(dataDir, HANDOVER_FILE), handover.bytes, { overwrite })
 }

@@ -1,13 +1,15 @@
 /**
  * Looks for a handover at each start, and takes it if it retires the key of the store. The file can stay in place: it then also
- * brings a restored backup up to the present key (C10b, C10e).
+ * brings a restored backup up to the present key (C10b, C10e). The file of the new key has a copy, which does the same.
  */
+
 import { existsSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
+import { CLUSTER_KEY_FILE, HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
 import { equalBytes } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
+import type { ClusterKey } from '../membership/cluster-key.ts'
 import { ClusterKeyError, clusterKeyFile, readClusterKey } from '../membership/cluster-key.ts'
 import type { MembershipInit } from '../membership/membership.ts'
 import { isAmong, type Membership } from '../membership/saved-membership.ts'
@@ -16,6 +18,7 @@ import { takeHandover } from './take-handover.ts'
 
 export interface Found {
   readonly path: string
+  readonly bytes: Uint8Array
   readonly handover: Handover
 }
 
@@ -24,10 +27,10 @@ export const followHandover = async (
   init: MembershipInit,
   copies: readonly Membership[],
 ): Promise<{ readonly copies: readonly Membership[]; readonly retiredKeys: readonly Uint8Array[] }> => {
-  const found = await findHandovers(init.config)
+  const [stored] = copies
+  const found = await findHandovers(init.config, stored)
   const lists = [...copies.map((copy) => copy.retiredKeys ?? []), ...found.map(retiredBy)]
   const [retiredKeys = []] = lists.sort((one, other) => other.length - one.length)
-  const [stored] = copies
   if (stored === undefined) {
     await requireKeyOf(init, found)
     return { copies, retiredKeys }
@@ -45,7 +48,7 @@ export const followHandover = async (
   }
   if (isAmong(retiredKeys, stored.clusterKey))
     throw new ClusterKeyError(
-      `the store in ${init.config.node.dataDir} is older than the present cluster key, as after a restore. Copy the latest file ${HANDOVER_FILE} into that directory, or move the store away, so that the node fetches everything from its peers.`,
+      `the store in ${init.config.node.dataDir} is older than the present cluster key, as after a restore. Copy the latest ${CLUSTER_KEY_FILE} or ${HANDOVER_FILE} into that directory, or move the store away, so that the node fetches everything from its peers.`,
     )
   return { copies: copies.filter((copy) => !isAmong(retiredKeys, copy.clusterKey)), retiredKeys }
 }
@@ -71,7 +74,7 @@ export const isOfCluster = (one: Found, { clusterKey, retiredKeys }: Membership)
   isAmong([keyOf(one), ...retiredBy(one)], clusterKey) || isAmong(retiredKeys, keyOf(one))
 
 /** Nodes that share the folder of their key need only one copy. */
-const findHandovers = async (config: Config): Promise<readonly Found[]> => {
+const findHandovers = async (config: Config, stored: Membership | undefined): Promise<readonly Found[]> => {
   const folders = [config.node.dataDir, dirname(clusterKeyFile(config).path)]
   const paths = new Set(folders.map((folder) => resolve(join(folder, HANDOVER_FILE))))
   const found = await Promise.all([...paths].map(readHandover))
@@ -79,7 +82,24 @@ const findHandovers = async (config: Config): Promise<readonly Found[]> => {
   const isRival = first && second && !equalBytes(keyOf(first), keyOf(second))
   if (isRival && retiredBy(first).length === retiredBy(second).length)
     throw new ClusterKeyError(`${first.path} and ${second.path} have different keys. Nothing was changed. Delete one.`)
-  return found.filter((one) => one !== undefined)
+  const files = found.filter((one) => one !== undefined)
+  const { path } = clusterKeyFile(config)
+  // An invited node need not be able to read the key. Any other reports the failure when it reads the key for itself.
+  const [read] = await Promise.allSettled([readClusterKey(path)])
+  const inKey = read.status === 'fulfilled' ? await handoverIn(read.value, path) : undefined
+  if (stored === undefined || inKey === undefined || !isAmong(retiredBy(inKey), stored.clusterKey)) return files
+  return files.every((one) => retiredBy(one).length < retiredBy(inKey).length) ? [...files, inKey] : files
+}
+
+/** @param path of the key, for messages. @throws ClusterKeyError if the handover is damaged. */
+export const handoverIn = async (key: ClusterKey | undefined, path: string): Promise<Found | undefined> => {
+  const bytes = key?.handover()
+  if (bytes === undefined) return undefined
+  const decoded = await decodeHandover(bytes)
+  if (decoded.ok) return { path, bytes, handover: decoded.value }
+  throw new ClusterKeyError(
+    `invalid cluster key ${path}: its handover is damaged (${decoded.message}). Restore it from a copy.`,
+  )
 }
 
 export const readHandover = async (path: string): Promise<Found | undefined> => {
@@ -95,6 +115,9 @@ export const readHandover = async (path: string): Promise<Found | undefined> => 
   if (file === undefined) return undefined
   if (!file.isFile() || file.size > HANDOVER_BYTES_MAX)
     return unusable(file.isFile() ? 'it is too large' : 'it is no file')
-  const decoded = await decodeHandover(await readFile(path).catch(({ message }) => unusable(message)))
-  return decoded.ok ? { path, handover: decoded.value } : unusable(`it is damaged or incomplete (${decoded.message})`)
+  const bytes = await readFile(path).catch(({ message }) => unusable(message))
+  const decoded = await decodeHandover(bytes)
+  return decoded.ok
+    ? { path, bytes, handover: decoded.value }
+    : unusable(`it is damaged or incomplete (${decoded.message})`)
 }

@@ -41,7 +41,7 @@ export const makeHandover = (
     // A node that is behind holds changes that others have replaced.
     seen: new Set([...seen, ...held.rules.flatMap(({ replaces }) => replaces)].map(digitsOf)),
   })
-  return { key: formatClusterKey(seed, options.teamSeeds), handover }
+  return { key: formatClusterKey(seed, options.teamSeeds, handover), handover }
 }
 
 /** Those that are kept keep their dates, on which removals and the age of tokens depend. */

@@ -1,4 +1,5 @@
 /** Describes this node and the other members, and accepts decisions of the operator. */
+import type { ClusterWarning } from '@rollcall/core'
 import {
   type Ban,
   type Change,
@@ -10,6 +11,7 @@ import {
   type Control,
   deedsOfDecision,
   type History,
+  isLeftBehind,
   isRefused,
   type Member,
   type Mesh,
@@ -114,6 +116,12 @@ export class ClusterService implements Cluster {
     this.#init.health.tokenless.note(address)
   }
 
+  warn(kind: ClusterWarning['kind'], text: string | undefined): void {
+    const { ownWarnings } = this.#init.health
+    if (text === undefined) ownWarnings.delete(kind)
+    else ownWarnings.set(kind, { kind, nodes: [this.nodeId], text })
+  }
+
   self(): NodeView {
     return this.#init.views.node()
   }
@@ -135,7 +143,7 @@ export class ClusterService implements Cluster {
     const { readiness, projection } = this.#init
     const problem = use === 'reads' ? readiness.readProblem() : readiness.problem(use)
     const requestProblem = (): string | undefined =>
-      projection.isBuilt ? readiness.forwardProblem() : INDEX_INCOMPLETE
+      projection.isBuilt ? (readiness.forwardProblem() ?? readiness.handoverProblem()) : INDEX_INCOMPLETE
     const reason = problem ?? (use === 'sessions' ? undefined : requestProblem())
     if (reason === undefined) return { ready: true }
     const problems = this.#init.state.ready ? [] : this.#init.health.addressProblems()
@@ -153,10 +161,13 @@ export class ClusterService implements Cluster {
   otherUrls(): readonly string[] {
     const { state, clock } = this.#init
     const nowMs = clock.monotonicMs()
+    const isBehind = isLeftBehind(state)
     return [...state.members.all()].flatMap((member) => {
       const { status } = member
-      const serves =
-        state.members.state(member, nowMs) === 'alive' && status?.ready === true && !isRefused(state, member.id)
+      const isRunning = isBehind
+        ? state.members.withNewKey.has(member.id)
+        : state.members.state(member, nowMs) === 'alive'
+      const serves = isRunning && status?.ready === true && !isRefused(state, member.id)
       return serves && status.url !== '' ? [status.url] : []
     })
   }
@@ -165,6 +176,8 @@ export class ClusterService implements Cluster {
     const { peers, clock, state, random, readiness, rules } = this.#init
     const decision = decodeDecision(bytes)
     if (!decision.ok) return decision
+    const retired = readiness.rejectsRetiredKey()
+    if (retired !== undefined) return retired
     const changes = (): readonly Change[] =>
       deedsOfDecision(state, decision.value).flatMap(
         (deed) => (context && changeOf(deed, asDecider(context), random)) ?? [],
@@ -207,6 +220,7 @@ export class ClusterService implements Cluster {
 
   knowsRevocations(): boolean {
     const { state } = this.#init
+    if (isLeftBehind(state)) return false
     return this.#isUpToDate((member) => hasDecisionsOf(state, member) && hasRulesOf(state, member))
   }
 

@@ -1,5 +1,13 @@
 /** Decides in one place whether this node accepts reads and writes, and names the reason if not. */
-import { type Clock, type Mesh, missedFeatures, type NodeUse, type RegistryState } from '@rollcall/core'
+import {
+  type Clock,
+  isAhead,
+  isLeftBehind,
+  type Mesh,
+  missedFeatures,
+  type NodeUse,
+  type RegistryState,
+} from '@rollcall/core'
 import { type Failure, fail, type MemberSigner } from '@rollcall/protocol'
 import type { Loop } from '../engine/loop.ts'
 import { fullNodes, fullNodeUrls } from '../replication/full-nodes.ts'
@@ -13,11 +21,16 @@ export interface ReadinessInit {
   readonly membership: Membership
   readonly signer: MemberSigner
   readonly isEdgeBehind: () => boolean
+  readonly lacksTunnels?: () => boolean
 }
 
 /** Reason to reject searches and lists after the start. Writes and heartbeats are accepted. */
 export const INDEX_INCOMPLETE = 'the search index of this node is not complete yet'
 const UNSYNCED = 'this node has not yet synced with the cluster'
+const LEFT_BEHIND =
+  'most other nodes have a new cluster key; restart this node with their handover, or stop it if it was removed'
+const AHEAD =
+  'this node has a new cluster key, and watchers are still connected to nodes with the old one; restart the next node with the handover'
 const NO_FULL_NODE_URL =
   'the full nodes announce only loopback URLs; set their http.public_url to addresses that this edge node can reach'
 
@@ -60,6 +73,7 @@ export class Readiness {
     const { state, loop, clock, membership, signer } = this.#init
     if (membership.isRemoved(state.self, signer.certificate))
       return 'this node was removed from the cluster; ask a member for an invitation'
+    if (isLeftBehind(state)) return LEFT_BEHIND
     const missed = missedFeatures(state)
     if (missed.length > 0)
       return `the cluster uses features that this version lacks (${missed.join(', ')}); upgrade this node`
@@ -74,6 +88,12 @@ export class Readiness {
       : undefined
   }
 
+  /** Sends callers to the nodes that can still serve them (C10g). This node takes sessions, in case those nodes never return. */
+  handoverProblem(): string | undefined {
+    const { state, lacksTunnels } = this.#init
+    return isAhead(state) && lacksTunnels?.() ? AHEAD : undefined
+  }
+
   /** Returns why an edge node cannot pass on requests. Heartbeats still reach the full nodes through the mesh. */
   forwardProblem(): string | undefined {
     return this.#init.state.isEdge() && fullNodeUrls(this.#init).length === 0 ? NO_FULL_NODE_URL : undefined
@@ -85,6 +105,11 @@ export class Readiness {
     if (reason === undefined) return undefined
     const code = this.#init.loop.failing === undefined ? 'node_not_ready' : 'storage_unavailable'
     return fail(code, `${reason}; the request was not applied`)
+  }
+
+  /** What the retired key decides here would count at no other node. */
+  rejectsRetiredKey(): Failure | undefined {
+    return isLeftBehind(this.#init.state) ? fail('node_not_ready', LEFT_BEHIND) : undefined
   }
 
   /** Like `rejectsWrites`, for the requests of operators, which a node also takes while it syncs or drains. */
@@ -105,11 +130,11 @@ export class Readiness {
   }
 
   /**
-   * Heartbeats are accepted while the node syncs. Only a draining, stopping or isolated node or a failing store rejects
-   * them.
+   * Heartbeats are accepted while the node syncs. Only a node that drains, stops, is isolated or left behind, or has a failing
+   * store rejects them.
    */
   get acceptsHeartbeats(): boolean {
-    return !this.#isDraining && this.acceptsGoodbyes
+    return !this.#isDraining && this.acceptsGoodbyes && !isLeftBehind(this.#init.state)
   }
 
   /** A client that stops while this node drains has no reason to move first. */

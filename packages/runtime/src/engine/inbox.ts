@@ -125,6 +125,7 @@ const queueOf = (event: RegistryInput): Queue => {
     case 'status':
     case 'report':
     case 'duplicate_node':
+    case 'new_key':
     case 'synced':
     case 'ready':
     case 'drop_dormant':

@@ -1,5 +1,6 @@
 /** Judges the cluster as this node sees it, and reports it in metrics and in the log (S3). */
 
+import type { ClusterWarning } from '@rollcall/core'
 import {
   type Clock,
   type ClusterView,
@@ -17,6 +18,7 @@ import type { NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
 import type { DormantSync } from './dormant-sync.ts'
+import { unconnectedPairs } from './pairs.ts'
 import type { TokenUse } from './token-use.ts'
 import type { Tokenless } from './tokenless.ts'
 import { warningsOf } from './warnings.ts'
@@ -41,6 +43,7 @@ export type Health = Omit<ClusterView, 'nodes'>
 export class ClusterHealth {
   readonly tokenUse: TokenUse
   readonly tokenless: Tokenless
+  readonly ownWarnings: Map<ClusterWarning['kind'], ClusterWarning> = new Map()
   searchModel: ClusterView['searchModel']
   readonly #init: ClusterHealthInit
   /** Warnings that were logged and still apply. */
@@ -71,13 +74,23 @@ export class ClusterHealth {
       ...new Set([...silent, ...state.members.unheardOf(), ...unlisted.flatMap(({ peer }) => peer ?? [])]),
     ]
     const { searchModel } = this
-    const warnings = [...warningsOf({ state, settings, now, searchModel }), ...this.tokenUse.warnings()]
+    const warnings = [
+      ...warningsOf({ state, settings, now, searchModel }),
+      ...this.tokenUse.warnings(),
+      ...this.ownWarnings.values(),
+    ]
     const isWhole = missing.length === 0 && unlisted.length === 0
     const problem = state.ready ? ownProblem() : undefined
     const isSevere = warnings.some(({ kind }) => WARNING_KINDS[kind])
+    const pairs = unconnectedPairs(this.#init, settings.name)
     return {
       converged: disagreements.length === 0,
-      reasons: [...disagreements, ...others.map(({ text }) => text), ...(problem === undefined ? [] : [problem])],
+      reasons: [
+        ...disagreements,
+        ...pairs,
+        ...others.map(({ text }) => text),
+        ...(problem === undefined ? [] : [problem]),
+      ],
       lagMs: Math.round(
         Math.max(0, ...alive.map((member) => (this.#isCompared(member) ? agreement.lagMs(member) : 0))),
       ),
@@ -86,7 +99,7 @@ export class ClusterHealth {
       whole: isWhole,
       warnings,
       tokenless: this.tokenless.atAllNodes(state, settings.name),
-      healthy: disagreements.length === 0 && isWhole && !isSevere && problem === undefined,
+      healthy: disagreements.length === 0 && isWhole && pairs.length === 0 && !isSevere && problem === undefined,
     }
   }
 

@@ -31,6 +31,15 @@ export class Membership {
     return !this.isRemoved(node, certificate)
   }
 
+  /** Returns true if neither the cluster key nor one that it has replaced has signed the certificate. */
+  async isOfUnknownKey(node: NodeId, certificate: Uint8Array): Promise<boolean> {
+    for (const key of [this.#clusterKey, ...(this.#decisions.rekey?.retiredKeys ?? [])]) {
+      const check = certificateCheck(key, node, certificate)
+      if (check === undefined || (await this.#signatures.verify(check))) return false
+    }
+    return true
+  }
+
   /** Returns true if the operator removed the node after this certificate was issued. */
   isRemoved(node: NodeId, certificate: Uint8Array | undefined = this.#verified.get(node)): boolean {
     return certificate !== undefined && this.#decisions.voids(node, certificateTimeMs(certificate))

@@ -242,7 +242,7 @@ export class Peers {
 
   handlers(): MeshHandlers {
     return {
-      admits: (peer, certificate) => this.#init.membership.admits(peer, certificate),
+      admits: (peer, certificate) => this.#admits(peer, certificate),
       serves: (peer) => this.#reports.serves(peer),
       onMessage: async (topic, message, from) => {
         // Processes one message per event-loop iteration, so that a flood of small messages does not delay heartbeats
@@ -264,6 +264,15 @@ export class Peers {
         this.#beats.disconnected(peer, this.#nodeMs())
       },
     }
+  }
+
+  /** The handshake has proved the id of the peer, so a certificate of a new key is that member's own word (C10f). */
+  async #admits(peer: NodeId, certificate: Uint8Array): Promise<boolean> {
+    const { membership, state, submit } = this.#init
+    if (await membership.admits(peer, certificate)) return true
+    if (state.members.get(peer) !== undefined && (await membership.isOfUnknownKey(peer, certificate)))
+      submit({ type: 'new_key', node: peer })
+    return false
   }
 
   /**

@@ -24,6 +24,7 @@ import {
 import type { RuntimeSettings } from '../settings.ts'
 import type { DormantSync } from './dormant-sync.ts'
 import { fingerprintsOfAccess } from './own-settings.ts'
+import { unconnectedMembers } from './pairs.ts'
 import { digestOfRules } from './rule-sync.ts'
 import type { TokenUse } from './token-use.ts'
 import type { Tokenless } from './tokenless.ts'
@@ -150,6 +151,7 @@ export class ReportExchange {
       lacksDormant: this.#init.dormant.isBehind,
       members: Math.max(members.length, connected),
       missing: members.flatMap((member) => (state.members.state(member, nowMs) === 'alive' ? [] : [member.id])),
+      unconnected: unconnectedMembers(this.#init),
       expiringTokens: this.#init.tokenUse
         .expiringHere()
         .slice(0, LIMITS.tokensMax)

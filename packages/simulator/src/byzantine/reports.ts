@@ -28,12 +28,13 @@ export const AGREEING_REPORT: Report = {
   model: '',
   expiringTokens: [],
   tokenless: [],
+  unconnected: [],
 }
 
 /** Returns a report in which about a third of the items are lies. */
 export const falseReport = (random: SeededRandom, nodes: readonly NodeId[], trueMs: number): Report => {
   const someTime = (): number => pick(random, [0, Math.floor(trueMs), Number.MAX_SAFE_INTEGER])
-  const lies: Omit<Report, 'rules' | 'model' | 'expiringTokens' | 'tokenless'> = {
+  const lies: Omit<Report, 'rules' | 'model' | 'expiringTokens' | 'tokenless' | 'unconnected'> = {
     run: random.below(3),
     ready: true,
     isFounding: false,

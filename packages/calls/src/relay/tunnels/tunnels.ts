@@ -151,7 +151,11 @@ export class Tunnels {
     const { id, team, url, isPlain } = greeted.value
     Object.assign(connection, { id, team, caller })
     const onTokenEnd = (): void => {
-      connection.caller = TOKEN_ENDED
+      // A node that cannot check tokens any more must not tell the watcher that its own has ended.
+      const readiness = this.#cluster.readiness('reads')
+      connection.caller = readiness.ready
+        ? TOKEN_ENDED
+        : { ...ANONYMOUS, rejection: fail('node_not_ready', readiness.reason) }
     }
     socket.once('close', authenticator.watch(caller, onTokenEnd))
     socket.send(JSON.stringify({ type: 'welcome', url, nodes: this.#cluster.urls(), plain: isPlain || undefined }))

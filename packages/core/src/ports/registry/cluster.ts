@@ -61,6 +61,8 @@ export interface Cluster {
   }
   /** Notes that a request from this address was refused because it had no token. */
   noteTokenless(address: string): void
+  /** Shows a warning about this node, which only a part outside the runtime can know of. Undefined ends it. */
+  warn(kind: 'backup_failed' | 'certificate_expiring', text: string | undefined): void
   readonly teams: Pick<ManagedTeams, 'get' | 'list' | 'denial'>
   /** Returns the managed team of the entity that has this key, or else the developer that has it. */
   developerOfKey(publicKey: Uint8Array): DeveloperId
@@ -189,6 +191,10 @@ export const WARNING_KINDS = {
   settings_ignored: false,
   /** The cluster key was replaced, and a member has not come back with the new one. */
   handover_waiting: true,
+  /** This node could not write its nightly backup. */
+  backup_failed: false,
+  /** The TLS certificate of this node ends soon. */
+  certificate_expiring: false,
 } as const
 
 export interface ClusterWarning {
