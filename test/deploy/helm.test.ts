@@ -1,4 +1,5 @@
 /** Installs the Helm chart at a real API server, and loads what the server stored as the settings of a node. */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -8,6 +9,7 @@ import { atBuiltDesk, type Desk, type Ended, Running } from '../../packages/cli/
 import { repoRoot } from '../../scripts/repo.ts'
 import { recipe } from '../e2e/support/login-recipes.ts'
 import { type ApiServer, withApiServer, withoutKubernetes } from './api-server.ts'
+import { checkOnlyIpv6 } from './only-ipv6.ts'
 import { checkAccounts } from './service-accounts.ts'
 
 const CHART = join(repoRoot, 'deploy/helm/rollcall')
@@ -106,10 +108,10 @@ const checkChart = async (desk: Desk, server: ApiServer): Promise<void> => {
     'sync.interval_seconds=120',
     'security.cors_origins=["https://a.example","https://b.example"]',
     'log.level=info',
-    'relay.listen=0.0.0.0:8090',
     'relay.public_url=http://registry.default.svc:8090',
-    'metrics.listen=0.0.0.0:9102',
+    'mesh.announce=["/dns/registry-0.registry-nodes.default.svc/tcp/9001/ws"]',
   ])
+  assert.match(three.settings.join(), /metrics.listen=(?:\[::\]|0.0.0.0):9102,.*relay.listen=(?:\[::\]|0.0.0.0):8090,/)
   assert.deepEqual(three.pod.containers[0].envFrom, [{ secretRef: { name: 'registry-alerts' } }])
   assert.equal(three.pod.automountServiceAccountToken, false, 'no issuer needs the token of the pod')
   assert.match(three.settings.join(), /registry-2\.registry-nodes/)
@@ -189,6 +191,9 @@ test('the Helm chart', { skip: withoutKubernetes() }, (t) =>
         checkChart(desk, server),
       )
       await t.test('can show the key only to an init container', () => checkKeyless(desk, server))
+      await t.test('starts closed on pods that have only IPv6', async () =>
+        checkOnlyIpv6(desk, (await deployed(desk, server, 'install', 'six', CHART, '--set=replicas=2')).pod),
+      )
       await t.test('lets service accounts log in as docs/login.md says', () => checkLogin(desk, server))
     }),
   ),

@@ -1,10 +1,11 @@
 {{- $name := .Release.Name }}
 {{- $nodes := printf "%s-nodes" $name }}
+{{- $domain := printf "%s.%s.svc" $nodes .Release.Namespace }}
 {{- $join := list }}
 {{- /* A few addresses are enough. A single node must not wait for others. */}}
 {{- if gt (int .Values.replicas) 1 }}
 {{- range until (min 3 .Values.replicas | int) }}
-{{- $join = append $join (printf "/dns4/%s-%d.%s/tcp/9001/ws" $name . $nodes) }}
+{{- $join = append $join (printf "/dns/%s-%d.%s/tcp/9001/ws" $name . $domain) }}
 {{- end }}
 {{- end }}
 {{- $settings := dict }}
@@ -82,33 +83,32 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: ROLLCALL_HTTP_PUBLIC_URL
-              value: http://$(POD_NAME).{{ $nodes }}.{{ .Release.Namespace }}.svc:8080
-            - name: ROLLCALL_MESH_ANNOUNCE
-              value: /dns4/$(POD_NAME).{{ $nodes }}/tcp/9001/ws
+            - name: ROLLCALL_NODE_ADDRESS
+              value: $(POD_NAME).{{ $domain }}
+            # A node takes :: for all interfaces, whether its pod has IPv4, IPv6 or both.
+            - name: ROLLCALL_HTTP_LISTEN
+              value: "[::]:8080"
+            - name: ROLLCALL_MESH_LISTEN
+              value: /ip6/::/tcp/9001/ws
             - name: ROLLCALL_MESH_JOIN
               value: {{ join "," $join | quote }}
             # Also without the key: this folder is read-only, so a node cannot create a cluster of its own.
             - name: ROLLCALL_MESH_CLUSTER_KEY_FILE
               value: /cluster/cluster.key
             {{- if .Values.settingsFileSecret }}
-            # Replaces the file of the image, so these variables repeat its settings.
+            # Replaces the file of the image, so the second variable repeats its setting.
             - name: ROLLCALL_CONFIG
               value: /settings/node.toml
             - name: ROLLCALL_NODE_DATA_DIR
               value: /data
-            - name: ROLLCALL_HTTP_LISTEN
-              value: 0.0.0.0:8080
-            - name: ROLLCALL_MESH_LISTEN
-              value: /ip4/0.0.0.0/tcp/9001/ws
             {{- end }}
             {{- with .Values.metricsPort }}
             - name: ROLLCALL_METRICS_LISTEN
-              value: 0.0.0.0:{{ . }}
+              value: "[::]:{{ . }}"
             {{- end }}
             {{- with .Values.relayPort }}
             - name: ROLLCALL_RELAY_LISTEN
-              value: 0.0.0.0:{{ . }}
+              value: "[::]:{{ . }}"
             - name: ROLLCALL_RELAY_PUBLIC_URL
               value: http://{{ $name }}.{{ $.Release.Namespace }}.svc:{{ . }}
             {{- end }}
@@ -145,7 +145,8 @@ spec:
             httpGet:
               path: /ready
               port: http
-            periodSeconds: 5
+            periodSeconds: 2
+            failureThreshold: 2
             timeoutSeconds: 5
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
