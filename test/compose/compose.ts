@@ -196,14 +196,14 @@ export class Compose {
 }
 
 /** Returns `docker compose` if available, otherwise `docker-compose`. */
-function composeCommand(): readonly string[] {
+export function composeCommand(): readonly string[] {
   if (spawnSync('docker', ['compose', 'version'], { stdio: 'ignore' }).status === 0) return ['docker', 'compose']
   if (spawnSync('docker-compose', ['version'], { stdio: 'ignore' }).status === 0) return ['docker-compose']
   throw new Error('neither `docker compose` nor `docker-compose` is installed')
 }
 
 /** Returns the npm registry configured on this machine, so that the image build uses it. */
-function npmRegistry(): NodeJS.ProcessEnv {
+export function npmRegistry(): NodeJS.ProcessEnv {
   const { stdout } = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' })
   const registry = stdout?.trim() ?? ''
   return registry === '' || registry === DEFAULT_REGISTRY ? {} : { NPM_CONFIG_REGISTRY: registry }

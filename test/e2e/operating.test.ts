@@ -52,14 +52,15 @@ const nodeIn = async (
   return node
 }
 
+const onLoopback = async (http) => `127.0.0.1 --http ${http} --mesh 127.0.0.1:${await freePort()}`
+
 /** Invites a node, which reaches the first one at `address`, and starts it on its machine. */
 const addNode = async (first: Machine, address: string, machine: Machine, name: string): Promise<Running> => {
   const invitation = await first.run('rollcall cluster invite', { 'node-a.example.org': address })
   const http = `127.0.0.1:${await freePort()}`
   const running = machine.start(`ROLLCALL_JOIN=… rollcall node start --name ${name}`, {
     '…': invitation,
-    '0.0.0.0:8081': http,
-    '0.0.0.0/tcp/9001': `127.0.0.1/tcp/${await freePort()}`,
+    [`${name}.example.org`]: await onLoopback(http),
   })
   machine.set(REGISTRY, `http://${http}`)
   await running.printed(/started: API/)
@@ -96,7 +97,7 @@ test('an operator adds, backs up, restores and replaces nodes', async () => {
 test('an operator starts a cluster', async () => {
   const a = newMachine()
   const http = `127.0.0.1:${await freePort()}`
-  const addresses = { '0.0.0.0:8081': http, '0.0.0.0/tcp/9001': `127.0.0.1/tcp/${await freePort()}` }
+  const addresses = { 'node-a.example.org': await onLoopback(http) }
   const node = a.start('rollcall node start --name node-a', addresses)
   await node.printed(/started: API/)
   await until(20_000, 'converged', () => hasConverged(`http://${http}`, 1))

@@ -1,45 +1,136 @@
 import type { SetUpNode } from '@rollcall/node'
+import { type HostPort, isLoopback, isUnspecified, parseHostPort } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { InvalidArgumentError } from 'commander'
 import { withClusterKey } from '../credentials/cluster-key.ts'
-import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
+import { readMachines } from '../machines/machines-file.ts'
 import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { collect } from '../program/options.ts'
 
-/** `rollcall cluster init`: admits nodes before their start, as an init container does. It can be repeated while they run. */
+interface Options extends DataOptions {
+  readonly node?: readonly HostPort[]
+  readonly tls?: readonly string[]
+  readonly ca?: string
+  readonly image?: string
+  readonly restore?: string
+}
+
+const HTTPS_PORT = 443
+
+const parseMachine = (text: string, before: readonly HostPort[] = []): readonly HostPort[] => {
+  const at = parseHostPort(
+    text
+      .trim()
+      .toLowerCase()
+      .replace(/^https:\/\/|\.?\/?$/g, ''),
+    { defaultPort: HTTPS_PORT },
+  )
+  if (!at.ok) throw new InvalidArgumentError(`${at.message}.`)
+  const { host, port } = at.value
+  if (isUnspecified(host) || isLoopback(host))
+    throw new InvalidArgumentError('Other machines cannot reach it. For a cluster on this machine, run `rollcall dev`.')
+  if ([0, 80, 9001].includes(port))
+    throw new InvalidArgumentError('Its port is for HTTPS, and cannot be 0, 80 or 9001.')
+  return [...before, at.value]
+}
+
+const parseImage = (text: string): string => {
+  if (/^[\w./:@-]*$/.test(text.trim())) return text.trim()
+  throw new InvalidArgumentError('Expected a name such as registry.example.org/rollcall:0.6.0.')
+}
+
+/** `rollcall cluster init`: admits nodes before their start. It can be repeated while they run. */
 export const clusterInit = (
   command: Command,
-): ((context: Context, folders: readonly string[], options: DataOptions) => Promise<undefined>) => {
-  withDataOptions(
-    command.description('admit nodes before their start, so that they run without the cluster key in --data'),
-  ).argument('<dir...>', 'data directory of each node; if all are new and there is no key, it is created')
-  return async (context, folders, options) => {
-    const dataDirs = folders.map((folder) => context.path(folder, 'data directory'))
-    const warn = (text: string): void => context.warn(text)
-    const log = { debug: () => undefined, info: (text: string) => context.note(text), warn, error: warn }
-    const { key, keyFile, nodes } = await withClusterKey(context, options, (config, { setUpNodes }) =>
-      setUpNodes({ config, nowMs: context.nowMs(), log }, dataDirs),
+): ((context: Context, folders: readonly string[], options: Options) => Promise<undefined>) => {
+  command
+    .description(
+      'write all that a cluster needs into a folder, with a Compose project for each machine; repeat it to add a machine or to upgrade',
     )
-    if (key === 'created') context.changed(`created the key ${keyFile}`)
-    for (const { dataDir, isAdmitted } of nodes) if (isAdmitted) context.changed(`admitted ${dataDir}`)
-    context.result({
-      json: {
-        key,
-        nodes: nodes.map((one) => ({
-          data_dir: one.dataDir,
-          node_id: one.nodeId,
-          admitted: one.isAdmitted,
-          got_handover: one.gotHandover,
-        })),
-      },
-      quiet: nodes.map(({ nodeId }) => nodeId),
-      human: [
-        ...(key === 'created' ? [`created a new cluster with the key ${keyFile}; keep a copy`] : []),
-        ...nodes.map(lineOf),
-      ],
+    .argument(
+      '<dir...>',
+      'folder of the cluster; or with --data, the data directory of each node to admit with that key',
+    )
+    .option(
+      '--node <host[:port]>',
+      'machine to add, by the name that clients and nodes reach; repeatable',
+      parseMachine,
+    )
+    .option(
+      '--tls <source>',
+      "own, for a CA of the cluster (the default); acme, for Let's Encrypt; the URL of an ACME directory; or a PEM file with certificates or keys, repeatable",
+      collect,
+    )
+    .option('--ca <file>', 'the CA of those files or that directory, if it is not a public one')
+    .option(
+      '--image <name>',
+      "published image to run (default, or '': each machine builds one of this program)",
+      parseImage,
+    )
+    .option(
+      '--restore <file>',
+      'after the loss of all nodes: make new ones, of which the first begins with this backup',
+    )
+  withDataOptions(command)
+  return async (context, folders, options) => {
+    const [first = ''] = folders
+    const folder = context.path(first, 'the folder')
+    const { node, tls, ca, image, restore } = options
+    if ((node ?? tls ?? ca ?? image ?? restore) === undefined && readMachines(folder) === undefined)
+      return admitFolders(context, folders, options)
+    if (folders.length > 1 || (options.data ?? options.config ?? options.set) !== undefined)
+      throw new UsageError(
+        'the folder of a cluster has its own key, so name only that folder, and each machine with its own --node.',
+      )
+    const [{ writeFolder }, { folderViews }, { isFileOfTls }] = await Promise.all([
+      import('../machines/write-folder.ts'),
+      import('../machines/next-steps.ts'),
+      import('../machines/tls.ts'),
+    ])
+    const written = await writeFolder(context, folder, {
+      named: node,
+      image,
+      tls: tls?.map((value) => (isFileOfTls(value) ? context.path(value, '--tls') : value)),
+      ca: ca && context.path(ca, '--ca'),
+      restore: restore && context.path(restore, '--restore'),
     })
-    if (key === 'missing') context.note(`there is no cluster key at ${keyFile}, and these nodes need none`)
-    if (key === 'retired')
-      context.warn(`the cluster key in ${keyFile} was replaced; delete the file, or put the new key there`)
+    context.result(folderViews(context, folder, written))
   }
+}
+
+/** What an init container does, so that its node runs without the cluster key. */
+const admitFolders = async (context: Context, folders: readonly string[], given: DataOptions): Promise<undefined> => {
+  // A mistyped name of a cluster's folder must not become a node with the key of the current context.
+  const options = { ...given, data: await dataFolder(context, given) }
+  const dataDirs = folders.map((folder) => context.path(folder, 'data directory'))
+  const warn = (text: string): void => context.warn(text)
+  const log = { debug: () => undefined, info: (text: string) => context.note(text), warn, error: warn }
+  const { key, keyFile, nodes } = await withClusterKey(context, options, (config, { setUpNodes }) =>
+    setUpNodes({ config, nowMs: context.nowMs(), log }, dataDirs),
+  )
+  if (key === 'created') context.changed(`created the key ${keyFile}`)
+  for (const { dataDir, isAdmitted } of nodes) if (isAdmitted) context.changed(`admitted ${dataDir}`)
+  context.result({
+    json: {
+      key,
+      nodes: nodes.map((one) => ({
+        data_dir: one.dataDir,
+        node_id: one.nodeId,
+        admitted: one.isAdmitted,
+        got_handover: one.gotHandover,
+      })),
+    },
+    quiet: nodes.map(({ nodeId }) => nodeId),
+    human: [
+      ...(key === 'created' ? [`created a new cluster with the key ${keyFile}; keep a copy`] : []),
+      ...nodes.map(lineOf),
+    ],
+  })
+  if (key === 'missing') context.note(`there is no cluster key at ${keyFile}, and these nodes need none`)
+  if (key === 'retired')
+    context.warn(`the cluster key in ${keyFile} was replaced; delete the file, or put the new key there`)
 }
 
 const lineOf = ({ dataDir, isAdmitted, gotHandover }: SetUpNode): string =>

@@ -1,7 +1,9 @@
+import { dirname } from 'node:path'
 import { isUnspecified, parseNodeId, type Result } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { withClusterKey } from '../credentials/cluster-key.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { readMachines } from '../machines/machines-file.ts'
 import { withVariables } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -9,6 +11,7 @@ import { collect } from '../program/options.ts'
 
 interface Options extends DataOptions {
   readonly address?: readonly string[]
+  readonly note: string
 }
 
 /** `rollcall cluster invite`: prints an invitation with which a new node joins the cluster. */
@@ -20,18 +23,27 @@ export const clusterInvite = (command: Command) => {
       'address of this node for the new one: HOST, HOST:PORT (default: the port at which it listens) or a multiaddr; repeatable',
       collect,
     )
+    .option('--note <text>', 'whom it is for; `cluster invitations` shows it until the node has joined', '')
   return async (context: Context, nodeId: string | undefined, options: Options): Promise<undefined> => {
     const id = nodeId === undefined ? undefined : parseNodeId(nodeId)
     if (nodeId !== undefined && id === undefined) throw new UsageError(`invalid node id ${nodeId}: expected 12D3KooW…`)
     const invited = await withClusterKey(
       context,
       options,
-      async (given, { invite, parseMultiaddr, withActualListen }) => {
+      async (given, { clusterKeyFile, invite, listInvitation, parseMultiaddr, withActualListen }) => {
         const isChosen = options.set?.some((one) => /^\s*mesh\.listen\s*=/.test(one))
         const config = isChosen ? given : await withActualListen(given)
         const [, port = ''] = /\/tcp\/(\d+)/.exec(config.mesh.listen) ?? []
-        const addresses = options.address?.map((address) => reachable(parseMultiaddr(address, Number(port))))
-        return invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs: context.nowMs() })
+        const folder = dirname(clusterKeyFile(config).path)
+        const hosts = options.address ?? readMachines(folder)?.machines.map(({ host }) => host)
+        const addresses = hosts?.map((address) => reachable(parseMultiaddr(address, Number(port))))
+        const nowMs = context.nowMs()
+        const made = await invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs })
+        // Kubernetes mounts the key read-only.
+        await listInvitation(folder, { ...made, nowMs, note: options.note }).catch(({ message }: Error) =>
+          context.warn(`\`cluster invitations\` will not list this one, so note its id ${made.nodeId}: ${message}`),
+        )
+        return made
       },
     )
     await context.secret({
@@ -39,7 +51,9 @@ export const clusterInvite = (command: Command) => {
       quiet: [invited.invitation],
       human: [invited.invitation],
     })
-    context.note(`start the new node with: ${withVariables({ ROLLCALL_JOIN: 'INVITATION' }, 'rollcall node start')}`)
+    context.note(
+      `start the new node with: ${withVariables({ ROLLCALL_JOIN: 'INVITATION' }, 'rollcall node start --address ITS-HOST-NAME')}`,
+    )
     context.note(
       'it follows the policy of `rollcall cluster apply`; without one, give it the settings of the other nodes with --config',
     )

@@ -10,6 +10,7 @@ import { clusterKey, withKeyOrToken } from '../credentials/cluster-key.ts'
 import { withOwnKey } from '../credentials/cluster-tokens.ts'
 import { tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { readMachines } from '../machines/machines-file.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect, words } from '../program/options.ts'
@@ -33,7 +34,10 @@ const RECENT_DAYS = 7
 /** `rollcall cluster rekey`: shows what a new cluster key keeps, and writes that key and its handover. It changes no node. */
 export const clusterRekey = (command: Command): ((context: Context, options: Options) => Promise<undefined>) => {
   withDataOptions(command.description('replace the cluster key; needs the old key, or else the token of an admin'))
-    .option('--out <dir>', 'write the new key and the handover file there (default: only show the review)')
+    .option(
+      '--out <dir>',
+      'write the new key and the handover file there; in the folder of `cluster init`, update that (default: only show the review)',
+    )
     .option(
       '--without <id>',
       'leave out this node, token, team, ban, policy or rule of the review; repeatable',
@@ -62,15 +66,22 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
       ...teamTokens,
     ])
     const folder = options.out === undefined ? undefined : context.path(options.out, '--out')
+    const isOfMachines = folder !== undefined && readMachines(folder) !== undefined
     const paths =
       folder === undefined
         ? undefined
         : { key: join(folder, node.CLUSTER_KEY_FILE), handover: join(folder, node.HANDOVER_FILE) }
+    let steps: readonly string[] = ['Nothing was written. Repeat the command with --out DIR to create the new key.']
     if (folder !== undefined && paths !== undefined) {
       const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: context.nowMs() })
-      await writeFiles(folder, paths, made)
-      context.changed(`saved a new key and its handover in ${folder}`)
+      if (isOfMachines) steps = await updateMachines(context, folder, made.key, { review, options })
+      else {
+        await writeFiles(folder, paths, made)
+        context.changed(`saved a new key and its handover in ${folder}`)
+        steps = stepsFor(paths, options)
+      }
     }
+    const files = paths && (isOfMachines ? { key: paths.key } : paths)
     const showsAll = options.all === true
     context.result({
       json: {
@@ -88,18 +99,16 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
         instances: recent.changes,
         teams_without_key: missing,
         doubts: control.doubts,
-        files: paths,
+        files,
       },
-      quiet: Object.values(paths ?? {}),
+      quiet: Object.values(files ?? {}),
       human: [
         ...itemLines(review.items, showsAll),
         ...ownTokenLines(control.nodes),
         ...instanceLines(recent, RECENT_DAYS, showsAll),
         ...adviceOn(review),
         '',
-        ...(paths === undefined
-          ? ['Nothing was written. Repeat the command with --out DIR to create the new key.']
-          : stepsFor(paths, options)),
+        ...steps,
       ],
     })
     for (const doubt of control.doubts)
@@ -182,15 +191,40 @@ interface Paths {
   readonly handover: string
 }
 
+const untilRestarts = (isStolen: boolean | undefined): string =>
+  isStolen
+    ? 'Nodes will discard all that is done from now until their restart, also revocations, bans and disables. So restart them all at once.'
+    : 'From now until the last restart, do not create or replace tokens, or allow or approve anything: the nodes would drop that.'
+
+/** The folder's invitations are of the old key, so the run of `cluster init` that follows gives each machine a new one. */
+const updateMachines = async (
+  context: Context,
+  folder: string,
+  key: string,
+  { review, options }: { readonly review: Review; readonly options: Options },
+): Promise<readonly string[]> => {
+  const [{ replaceKey, writeFolder }, { folderViews }] = await Promise.all([
+    import('../machines/write-folder.ts'),
+    import('../machines/next-steps.ts'),
+  ])
+  const path = await replaceKey(folder, key, review.clusterKey)
+  context.changed(`replaced ${path}`)
+  context.ifUnfinished(`Run \`rollcall cluster init ${folder}\` to write the rest.`)
+  const { human } = folderViews(context, folder, await writeFolder(context, folder, {}))
+  return [
+    `Replaced ${path} and the admin's token. Keep a copy of the new key. No node has changed yet.`,
+    untilRestarts(options.stolen),
+    ...human,
+  ]
+}
+
 const stepsFor = ({ key, handover }: Paths, { stolen }: Options): readonly string[] => [
   `Wrote ${key} and ${handover}. No node has changed yet. Use the files of this one run for all nodes.`,
-  stolen
-    ? 'Nodes will discard all that is done from now until their restart, also revocations, bans and disables. So restart them all at once.'
-    : 'From now until the last restart, do not create or replace tokens, or allow or approve anything: the nodes would drop that.',
-  '1. Keep a copy of the new key. It also holds the keys of the teams, so it is the only file to back up.',
-  '2. At each node, copy the file handover into the data directory, and restart the node. Leave the file there.',
+  untilRestarts(stolen),
+  '1. Keep a copy of the new key. It also holds the keys of the teams and this review, so it is the only file to back up.',
+  '2. At each node, copy the file handover into the data directory, and restart the node without waiting for /ready. Leave the file there.',
   '3. Wherever the old cluster.key is, replace it with the new one, or delete it.',
-  '4. `rollcall status` at a restarted node names those that still wait. The old key works there until their restart.',
+  '4. `rollcall status` at a restarted node names those that still wait. The old key works there until most nodes have the new one.',
 ]
 
 /** A key that is there may already be in use, and a key without its handover is of no use. */

@@ -64,6 +64,7 @@ export const connect = (command: Command) => {
     names: readonly string[],
     { write }: Options,
   ): Promise<undefined> => {
+    given.forgoAdminToken()
     const context = write ? atLastLogin(given) : given
     const access = await accessOf(context)
     const node = context.client().registry

@@ -3,6 +3,7 @@ import type { Context } from '../program/context.ts'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 import { readContexts, savedName, writeContexts } from '../remote/named-contexts.ts'
 import { checkRegistries } from '../remote/registry.ts'
+import { readCa } from '../remote/trust.ts'
 
 /** `rollcall context add`: saves the registries of a cluster under a name, and replaces earlier ones. */
 export const contextAdd = (command: Command) => {
@@ -10,11 +11,22 @@ export const contextAdd = (command: Command) => {
     .description('save the registries of a cluster under a name')
     .argument('<name>', 'name of the context')
     .argument('<url...>', 'registry URLs; later ones are fallbacks')
-  return async (context: Context, text: string, written: readonly string[]): Promise<undefined> => {
+    .option('--ca <file>', 'trust this certificate authority for them, such as the ca.pem of `cluster init`')
+  return async (
+    context: Context,
+    text: string,
+    written: readonly string[],
+    options: { readonly ca?: string },
+  ): Promise<undefined> => {
     const { urls } = checkRegistries({ urls: written, source: `context ${text}` })
     const saved = readContexts(context.environment)
     const name = savedName(saved, text)
-    writeContexts(context.environment, { ...saved, registries: new Map([...saved.registries, [name, urls]]) })
+    const ca = options.ca === undefined ? undefined : readCa(context.path(options.ca, '--ca'))
+    // A longer list of the same cluster keeps its CA and its folder. The admin's token must not go to another cluster.
+    const before = saved.clusters.get(name)
+    const kept = before?.urls.some((url) => urls.includes(url)) ? before : undefined
+    const cluster = { urls, ca: ca ?? kept?.ca, folder: kept?.folder }
+    writeContexts(context.environment, { ...saved, clusters: new Map([...saved.clusters, [name, cluster]]) })
     context.changed(`saved the context ${name}`)
     context.result({ json: { name, registries: urls }, quiet: [name], human: [`saved ${name}: ${urls.join(', ')}`] })
     for (const url of urls.filter(isEditorUrl)) context.warn(`${url} ${NOT_FOR_COMMANDS}`)

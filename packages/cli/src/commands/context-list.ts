@@ -7,8 +7,8 @@ import { readContexts } from '../remote/named-contexts.ts'
 export const contextList = (command: Command) => {
   command.alias('ls').description('list the saved contexts')
   return async (context: Context): Promise<undefined> => {
-    const { current, registries } = readContexts(context.environment)
-    const contexts = [...registries].map(([name, urls]) => ({ name, current: name === current, registries: urls }))
+    const { current, clusters } = readContexts(context.environment)
+    const contexts = [...clusters].map(([name, { urls }]) => ({ name, current: name === current, registries: urls }))
     const rows = contexts.map((one) => [one.current ? '*' : '', one.name, one.registries.join(', ')])
     context.result({
       json: contexts,

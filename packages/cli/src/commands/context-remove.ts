@@ -6,12 +6,12 @@ import { readContexts, registriesOf, savedName, writeContexts } from '../remote/
 export const contextRemove = (command: Command) => {
   command.description('remove a saved context').argument('<name>', 'name of the context')
   return async (context: Context, text: string): Promise<undefined> => {
-    const { current, registries } = readContexts(context.environment)
-    const name = savedName({ current, registries }, text)
-    registriesOf({ current, registries }, name)
+    const { current, clusters } = readContexts(context.environment)
+    const name = savedName({ current, clusters }, text)
+    registriesOf({ current, clusters }, name)
     writeContexts(context.environment, {
       current: current === name ? undefined : current,
-      registries: new Map([...registries].filter(([other]) => other !== name)),
+      clusters: new Map([...clusters].filter(([other]) => other !== name)),
     })
     context.changed(`removed the context ${name}`)
     context.result({ json: { name, removed: true }, quiet: [name], human: [`removed ${name}`] })

@@ -38,6 +38,7 @@ export const mcp = (command: Command) => {
     )
   return async (context: Context, service: Service | undefined): Promise<undefined> => {
     keepHeapSmall()
+    context.forgoAdminToken()
     // The saved contexts can change meanwhile, and the login of another cluster must never go to these nodes.
     const { registries } = context
     const urls = registries.urls.map((node) => (service ? serviceUrlOf(node, ...service) : `${node}/mcp`))

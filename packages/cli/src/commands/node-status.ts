@@ -1,37 +1,73 @@
-import type { ClusterNode } from '@rollcall/client'
-import type { Command } from 'commander'
+import { type ClusterNode, pause, RollcallError, systemClock } from '@rollcall/client'
+import { type Command, Option } from 'commander'
+import { durationMs } from '../agent/duration-option.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
-import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
+import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { type ClusterStatus, healthLines, healthWord } from '../remote/cluster-health.ts'
+import { machineProblems } from '../remote/silent-machines.ts'
+
+interface Options extends WatchOptions {
+  readonly wait?: number
+}
+
+const POLL_MS = 500
 
 /** `rollcall node status`: prints the state of a node and of its cluster. */
 export const nodeStatus = (command: Command) => {
   withWatchOption(
     command.description('show the state of a node and of its cluster; exits with 1 unless the cluster is healthy'),
+  ).addOption(
+    new Option('--wait <time>', 'wait up to this long for a healthy cluster, such as 2m')
+      .argParser(durationMs)
+      .conflicts('watch'),
   )
-  return (context: Context, options: WatchOptions): Promise<number> => {
-    const client = context.client()
-    return printAnswer(context, options, async (signal) => {
-      const answers = Promise.all([client.cluster({ signal }), client.read('/health', { signal })])
-      const [cluster, { not_ready: problem }] = await context.progress('fetching the status', answers)
-      const self = cluster.nodes.find((node) => node.self === true)
-      return {
-        exit: cluster.healthy ? EXIT.ok : EXIT.failed,
-        json: { ...cluster, self: self ?? null },
-        quiet: [healthWord(cluster)],
-        human: [
-          ...facts([
-            ...(self === undefined ? [] : nodeFacts(self, problem)),
-            ...modelFacts(cluster),
-            ...peerFacts(context, cluster),
-          ]),
-          ...healthLines(context, cluster),
-        ],
+  return (context: Context, options: Options): Promise<number> =>
+    printAnswer(context, options, async (signal) => {
+      const endMs = performance.now() + (options.wait ?? 0)
+      const untilHealthy = async (): Promise<Answer> => {
+        while (performance.now() < endMs) {
+          // Nodes that start do not answer, or cannot check a token yet.
+          const answer = await fetchStatus(context, signal).catch((error: unknown) => {
+            if (!(error instanceof RollcallError)) throw error
+          })
+          if (answer?.exit === EXIT.ok) return answer
+          await pause(systemClock, POLL_MS, signal)
+        }
+        return fetchStatus(context, signal)
       }
+      return context.progress(options.wait ? 'waiting for a healthy cluster' : 'fetching the status', untilHealthy())
     })
+}
+
+const fetchStatus = async (context: Context, signal: AbortSignal): Promise<Answer> => {
+  const client = context.client()
+  const [asked] = await Promise.allSettled([client.cluster({ signal })])
+  const problems = await machineProblems(context, asked.status === 'fulfilled' ? asked.value : undefined, signal)
+  if (asked.status === 'rejected') {
+    if (problems.length === 0) throw asked.reason
+    // No node of a new cluster is ready until all are connected, and only their own reasons say which are not.
+    const human = [context.style.red('no node has described the cluster'), ...problems.map((text) => `  ${text}`)]
+    return { exit: EXIT.failed, json: { healthy: false, reasons: problems }, quiet: ['unhealthy'], human }
+  }
+  const { healthy, reasons } = asked.value
+  const cluster = { ...asked.value, healthy: healthy && problems.length === 0, reasons: [...reasons, ...problems] }
+  const { not_ready: problem } = await client.read('/health', { signal })
+  const self = cluster.nodes.find((node) => node.self === true)
+  return {
+    exit: cluster.healthy ? EXIT.ok : EXIT.failed,
+    json: { ...cluster, self: self ?? null },
+    quiet: [healthWord(cluster)],
+    human: [
+      ...facts([
+        ...(self === undefined ? [] : nodeFacts(self, problem)),
+        ...modelFacts(cluster),
+        ...peerFacts(context, cluster),
+      ]),
+      ...healthLines(context, cluster),
+    ],
   }
 }
 

@@ -68,6 +68,7 @@ export const run = (command: Command) => {
   // Other commands start faster without the watcher.
   return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> => {
     stopWithDev()
+    context.forgoAdminToken()
     if (!isFleet(options)) {
       const { runOne } = await import('../agent/run.ts')
       limitYoungGeneration(YOUNG_MEBIBYTES)

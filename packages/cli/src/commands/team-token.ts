@@ -13,6 +13,7 @@ interface Options extends TeamKeyOptions {
   readonly scope?: readonly Scope[]
   readonly tools?: Selection
   readonly expires?: number
+  readonly compose?: string
   /** False with --no-key. */
   readonly key?: boolean
 }
@@ -40,6 +41,10 @@ export const teamToken = (command: Command) => {
     )
     .addOption(scopeOption([...USUAL_SCOPES, 'mint'], 'Default: the first three'))
     .addOption(toolsOption())
+    .option(
+      '--compose <dir>',
+      'write the token and a Compose file for a watcher into this new folder, instead of printing it',
+    )
     .option('--no-key', 'leave out the key of the team, for a deployment that has the secret of one service')
     .option('--from-key <file>', 'key of a team that was created with --from-key')
   return async (context: Context, name: string, options: Options): Promise<undefined> => {
@@ -51,6 +56,11 @@ export const teamToken = (command: Command) => {
     const { team, seed } = parent
       ? ofParent(context, parent, name, wantsKey)
       : await ofClusterKey(context, name, options, wantsKey)
+    const folder = options.compose === undefined ? undefined : context.path(options.compose, '--compose')
+    if (folder !== undefined && !scopes.includes('register'))
+      throw new UsageError('a watcher needs the scope register.')
+    const writeWatcher =
+      folder && (await (await import('../machines/watcher-folder.ts')).prepareWatcherFolder(context, folder, name))
     const minted = await mintClusterToken(context, parent ?? options, {
       scopes,
       teams: [team],
@@ -60,6 +70,18 @@ export const teamToken = (command: Command) => {
     })
     const token = seed === undefined ? minted.token : formatTeamToken({ token: minted.token, team: name, seed })
     const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
+    if (writeWatcher) {
+      await writeWatcher(token)
+      return void context.result({
+        json: { ...minted, token: undefined, team: name, has_key: seed !== undefined, folder },
+        quiet: [folder],
+        human: [`wrote ${folder}, with the token ${minted.id} of ${name}${until}`],
+        notes: [
+          'list your servers in its config/services.yaml, and run `docker compose up -d` in it',
+          ...notesOn(minted),
+        ],
+      })
+    }
     await context.secret({
       json: { ...minted, token, team: name, has_key: seed !== undefined },
       quiet: [token],

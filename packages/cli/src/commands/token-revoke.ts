@@ -1,12 +1,28 @@
-import { CLUSTER_TOKEN_PREFIX } from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, foldText, quoteText } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
 import { type TokenFileOptions, withTokenFileOptions } from '../credentials/admin-token-file.ts'
-import { isClusterTokenId } from '../credentials/cluster-tokens.ts'
+import { isClusterTokenId, listClusterTokens } from '../credentials/cluster-tokens.ts'
 import { type RevokeOptions, revokeWithInstances } from '../credentials/token-instances.ts'
 import { endLogins } from '../login/end-logins.ts'
 import { withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+
+const NAMED_MAX = 20
+
+/** People remember the note of a token. Notes need not be unique, so this revokes nothing. @throws UsageError if it is one. */
+const refuseNote = async (context: Context, text: string, options: TokenFileOptions): Promise<void> => {
+  if (options.file !== undefined || /^[0-9a-f]{8,}$/.test(text) || text === '') return
+  const [listed] = await Promise.allSettled([listClusterTokens(context, options)])
+  const tokens = listed.status === 'fulfilled' ? listed.value : []
+  const meant = tokens.filter(({ note }) => foldText(note).includes(foldText(text)))
+  if (meant.length === 0) return
+  const names = meant.slice(0, NAMED_MAX).map(({ id, note, scopes }) => `${id} (${quoteText(note)}, ${scopes.join()})`)
+  const more = meant.length > NAMED_MAX ? `, and ${meant.length - NAMED_MAX} more` : ''
+  throw new UsageError(
+    `${quoteText(text)} is a note, and nothing was revoked. Pass the id of each token that you mean: ${names.join(', ')}${more}.`,
+  )
+}
 
 /** `rollcall token revoke`: revokes a token. Nodes reject it from the next request on, and close its streams. */
 export const tokenRevoke = (command: Command) => {
@@ -34,6 +50,8 @@ export const tokenRevoke = (command: Command) => {
     options: TokenFileOptions & RevokeOptions,
   ): Promise<number | undefined> => {
     const id = text.trim()
+    const isId = id.includes('#') || id.startsWith(CLUSTER_TOKEN_PREFIX)
+    if (!isId) await refuseNote(context, id, options)
     const isOfCluster =
       !id.includes('#') && (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
     if (isOfCluster) return revokeWithInstances(context, id, options)

@@ -13,12 +13,22 @@ export const withClusterKey = async <T>(
   use: (config: Config, node: typeof import('@rollcall/node')) => Promise<T>,
 ): Promise<T> => {
   const node = await import('@rollcall/node')
-  const config = await nodeConfig(context, options)
+  const config = await nodeConfig(context, withSavedFolder(context, options))
   try {
     return await use(config, node)
   } catch (error) {
     throw error instanceof node.ClusterKeyError ? new UsageError(error.message) : error
   }
+}
+
+const NAMING_VARIABLES = ['ROLLCALL_NODE_DATA_DIR', 'ROLLCALL_CONFIG', 'ROLLCALL_MESH_CLUSTER_KEY_FILE']
+
+/** The folder of `cluster init` has the key, unless the user names another place. */
+const withSavedFolder = (context: Context, options: DataOptions): DataOptions => {
+  const isNamed =
+    (options.data ?? options.config) !== undefined || NAMING_VARIABLES.some((name) => context.environment[name])
+  const folder = isNamed ? undefined : context.savedCluster?.folder
+  return folder === undefined ? options : { ...options, data: folder }
 }
 
 /** Reads the cluster key. All later requests of the command prove it, and need no token. @throws UsageError */

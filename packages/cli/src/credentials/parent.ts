@@ -57,7 +57,8 @@ export const findParent = async (
     await clusterKey(context, options).catch((error: unknown) => {
       throw error instanceof UsageError ? new UsageError(`${error.message} ${hint}`) : error
     })
-    context.note(`using the cluster key on this machine, so the new token is no child of your token ${id}`)
+    if (token !== context.savedAdminToken)
+      context.note(`using the cluster key on this machine, so the new token is no child of your token ${id}`)
     return undefined
   }
   const rights = await describeToken(context, token)

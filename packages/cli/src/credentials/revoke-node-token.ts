@@ -3,7 +3,7 @@ import { originsOfNode } from '@rollcall/identity/node'
 import { listTokens, mintToken, revokeToken } from '@rollcall/node/admin-tokens'
 import { nodeConfig } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT, LocalError } from '../program/failure.ts'
+import { CommandError, EXIT, LocalError, UsageError } from '../program/failure.ts'
 import { type TokenFileOptions, tokenFile } from './admin-token-file.ts'
 import { requireNoInstances } from './instances-left.ts'
 import type { RevokeOptions } from './token-instances.ts'
@@ -13,7 +13,12 @@ export const revokeNodeToken = async (
   id: string,
   options: TokenFileOptions & RevokeOptions,
 ): Promise<undefined> => {
-  const file = await tokenFile(context, options)
+  const file = await tokenFile(context, options).catch((error: unknown) => {
+    if (!(error instanceof UsageError)) throw error
+    throw new UsageError(
+      `${id} is not the id of a token of the cluster, which \`rollcall token list --cluster\` shows. If it is that of a single node: ${error.message}`,
+    )
+  })
   const revoked = listTokens(file).find((token) => token.id === id)
   if (revoked === undefined)
     throw new LocalError({

@@ -13,7 +13,7 @@ export const homeOf = (environment: Environment): string => environment.HOME || 
 const REMEDY = 'correct it, remove it or pass --registry'
 
 /** Returns undefined if the file does not exist. @throws UsageError if it is not a JSON object. */
-export const readJsonFile = (path: string): JsonObject | undefined => {
+export const readJsonFile = (path: string, remedy: string = REMEDY): JsonObject | undefined => {
   let file: unknown
   try {
     const text = readTextFile(path)
@@ -22,8 +22,8 @@ export const readJsonFile = (path: string): JsonObject | undefined => {
     file = JSON.parse(text)
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-    throw new UsageError(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}; ${REMEDY}.`)
+    throw new UsageError(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}; ${remedy}.`)
   }
-  if (!isJsonObject(file)) throw new UsageError(`${path} is not a JSON object; ${REMEDY}.`)
+  if (!isJsonObject(file)) throw new UsageError(`${path} is not a JSON object; ${remedy}.`)
   return file
 }

@@ -14,6 +14,7 @@ import { can } from '../commands/can.ts'
 import { clusterApply } from '../commands/cluster-apply.ts'
 import { clusterExport } from '../commands/cluster-export.ts'
 import { clusterInit } from '../commands/cluster-init.ts'
+import { clusterInvitations } from '../commands/cluster-invitations.ts'
 import { clusterInvite } from '../commands/cluster-invite.ts'
 import { clusterRekey } from '../commands/cluster-rekey.ts'
 import { clusterRemove } from '../commands/cluster-remove.ts'
@@ -126,12 +127,13 @@ export const COMMANDS: Commands = {
       },
     },
     cluster: {
-      about: 'set the policy of the cluster, add and remove nodes, and replace its key',
+      about: 'create a cluster, set its policy, add and remove nodes, and replace its key',
       verbs: {
         apply: clusterApply,
         export: clusterExport,
         init: clusterInit,
         invite: clusterInvite,
+        invitations: clusterInvitations,
         remove: clusterRemove,
         rekey: clusterRekey,
       },

@@ -1,5 +1,6 @@
 /** Context of a command: streams, global options, registry and key. */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ClientOptions, RollcallClient, Team } from '@rollcall/client'
 import {
@@ -14,12 +15,15 @@ import type { Signer } from '@rollcall/protocol'
 import { latestTokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { Login } from '../login/login.ts'
+import { ADMIN_TOKEN_FILE } from '../machines/machines-file.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
 import { type Style, styleFor } from '../output/style.ts'
 import { terminalJson, terminalLine, withoutPasswords } from '../output/terminal.ts'
+import { type SavedCluster, savedClusterOf } from '../remote/named-contexts.ts'
 import { provingFetch } from '../remote/proving-fetch.ts'
 import { type ChosenRegistries, chooseRegistries, type RegistryOptions, tokenInUrls } from '../remote/registry.ts'
+import { trustCa } from '../remote/trust.ts'
 import { Changes } from './changes.ts'
 import { LocalError, OutputError, UsageError } from './failure.ts'
 
@@ -30,6 +34,8 @@ export interface CommonOptions extends RegistryOptions {
   readonly tokenFile?: string
   readonly json?: boolean
   readonly quiet?: boolean
+  /** Set by `forgoAdminToken`. */
+  readonly isForOthers?: true
 }
 
 export interface Stream {
@@ -72,13 +78,14 @@ export class Context {
   readonly style: Style
   readonly environment: Environment
   readonly #changes: Changes
-  readonly #options: CommonOptions
+  #options: CommonOptions
   readonly #io: Streams
   readonly #stdout: Stream
   readonly #stderr: Stream
   readonly #warned = new Set<string>()
   #proof: Pick<ClientOptions, 'fetch'> = {}
   #login: Login | undefined
+  #saved: { readonly cluster: SavedCluster | undefined } | undefined
   #inUrl: { readonly token: string | undefined } | undefined
 
   constructor(options: CommonOptions, io: Streams) {
@@ -95,7 +102,31 @@ export class Context {
 
   /** Registries that commands use, and the source of that choice. @throws UsageError for an invalid URL. */
   get registries(): ChosenRegistries {
-    return chooseRegistries(this.#options, this.environment)
+    const chosen = chooseRegistries(this.#options, this.environment)
+    if (this.#saved === undefined) {
+      this.#saved = { cluster: savedClusterOf(this.environment, chosen) }
+      // No request comes before this choice.
+      if (this.#saved.cluster?.ca !== undefined) trustCa(this.#saved.cluster.ca)
+    }
+    return chosen
+  }
+
+  /** What a saved context knows of the registries in use. */
+  get savedCluster(): SavedCluster | undefined {
+    return this.registries && this.#saved?.cluster
+  }
+
+  /** Call it in a command that acts for an editor or a server. Those get an admin's rights only from a token that somebody names. */
+  forgoAdminToken(): void {
+    this.#options = { ...this.#options, isForOthers: true }
+  }
+
+  /** The token that `cluster init` has saved for these registries, unless the user has given one or has logged in. */
+  get savedAdminToken(): string | undefined {
+    const folder = this.#options.isForOthers || this.#hasGivenToken ? undefined : this.savedCluster?.folder
+    const path = folder && join(folder, ADMIN_TOKEN_FILE)
+    if (!path || this.login !== undefined || !existsSync(path)) return undefined
+    return latestTokenIn(withoutComments(readTextFile(path)), `token in ${path}`)
   }
 
   /** Returns the context of the same command at other nodes. */
@@ -173,11 +204,12 @@ export class Context {
   }
 
   /**
-   * Token of --token, --token-file, ROLLCALL_TOKEN, ROLLCALL_TOKEN_FILE or a URL for Zynd's clients. Kubernetes replaces such files, so each use reads it again.
+   * Token of --token, --token-file, ROLLCALL_TOKEN, ROLLCALL_TOKEN_FILE or a URL for Zynd's clients, or else `savedAdminToken`.
+   * Kubernetes replaces such files, so each use reads it again.
    * @throws UsageError if it is invalid.
    */
   get token(): string | undefined {
-    return latestTokenIn(...this.#tokenText())
+    return latestTokenIn(...this.#tokenText()) ?? this.savedAdminToken
   }
 
   /** Like `token`, for a watcher, which can have one of each team. */

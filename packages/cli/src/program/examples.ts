@@ -9,7 +9,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   'cluster apply': ['rollcall cluster apply policy.toml --data ./data', 'rollcall cluster apply policy.toml --check'],
   'cluster export': ['rollcall cluster export --data ./data'],
-  'cluster init': ['rollcall cluster init ./node-a ./node-b ./node-c --data ./key'],
+  'cluster init': [
+    'rollcall cluster init prod --node m1.example.org --node m2.example.org --node m3.example.org',
+    'rollcall cluster init prod --node m4.example.org',
+    'rollcall cluster init ./node-a ./node-b ./node-c --data ./key',
+  ],
   'cluster invite': ['rollcall cluster invite --data ./data --address node-a.example.org'],
   'cluster rekey': [
     'rollcall cluster rekey --data ./data',

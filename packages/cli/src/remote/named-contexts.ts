@@ -7,10 +7,18 @@ import { foldText, isJsonObject, type Json, withoutCredentials } from '@rollcall
 import { type Environment, homeOf, readJsonFile } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 
+export interface SavedCluster {
+  readonly urls: readonly string[]
+  /** Certificate of the CA that has signed those of the nodes, in PEM. */
+  readonly ca?: string | undefined
+  /** The folder of `cluster init`, from which commands take the admin's token and the cluster key. */
+  readonly folder?: string | undefined
+}
+
 export interface NamedContexts {
   /** Name of the context that commands use by default. */
   readonly current: string | undefined
-  readonly registries: ReadonlyMap<string, readonly string[]>
+  readonly clusters: ReadonlyMap<string, SavedCluster>
 }
 
 const pathOf = (environment: Environment): string => join(homeOf(environment), '.rollcall', 'contexts.json')
@@ -19,39 +27,53 @@ const pathOf = (environment: Environment): string => join(homeOf(environment), '
 export const readContexts = (environment: Environment): NamedContexts => {
   const path = pathOf(environment)
   const { current, contexts } = readJsonFile(path) ?? {}
-  const registries = new Map<string, readonly string[]>()
+  const clusters = new Map<string, SavedCluster>()
   // The next `context add` would delete what is ignored here.
   if (current !== undefined && typeof current !== 'string') throw new UsageError(`current in ${path} is not a name.`)
   if (contexts !== undefined && !isJsonObject(contexts))
     throw new UsageError(`contexts in ${path} is not a JSON object.`)
-  for (const [name, urls] of Object.entries(contexts ?? {})) {
+  for (const [name, entry] of Object.entries(contexts ?? {})) {
+    const { urls, ca, folder } = isJsonObject(entry) ? entry : { urls: entry, ca: undefined, folder: undefined }
     if (!isTexts(urls)) throw new UsageError(`context ${name} in ${path} is not a list of URLs: ["https://…"].`)
     // A file that somebody has edited may have a password in a URL.
-    registries.set(name, urls.map(withoutCredentials))
+    clusters.set(name, { urls: urls.map(withoutCredentials), ca: ca?.toString(), folder: folder?.toString() })
   }
-  return { current: current && savedName({ current, registries }, current), registries }
+  return { current: current && savedName({ current, clusters }, current), clusters }
 }
 
 const isTexts = (value: Json | undefined): value is readonly string[] =>
   Array.isArray(value) && value.length > 0 && value.every((item) => typeof item === 'string')
 
-export const writeContexts = (environment: Environment, { current, registries }: NamedContexts): void => {
+export const writeContexts = (environment: Environment, { current, clusters }: NamedContexts): void => {
   const path = pathOf(environment)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  replaceFileSync(path, `${JSON.stringify({ current, contexts: Object.fromEntries(registries) }, null, 2)}\n`)
+  const entries = [...clusters].map(([name, one]) => [name, (one.ca ?? one.folder) === undefined ? one.urls : one])
+  replaceFileSync(path, `${JSON.stringify({ current, contexts: Object.fromEntries(entries) }, null, 2)}\n`)
 }
 
 /** Returns the spelling under which a name is saved, or the trimmed name if it is new. */
-export const savedName = ({ registries }: NamedContexts, name: string): string =>
-  registries.has(name)
-    ? name
-    : ([...registries.keys()].find((saved) => foldText(saved) === foldText(name)) ?? name.trim())
+export const savedName = ({ clusters }: NamedContexts, name: string): string =>
+  clusters.has(name) ? name : ([...clusters.keys()].find((saved) => foldText(saved) === foldText(name)) ?? name.trim())
 
 /** @throws UsageError if there is no context of this name. */
 export const registriesOf = (contexts: NamedContexts, name: string): readonly string[] => {
-  const { registries } = contexts
-  const urls = registries.get(savedName(contexts, name))
+  const { clusters } = contexts
+  const urls = clusters.get(savedName(contexts, name))?.urls
   if (urls !== undefined) return urls
-  const names = [...registries.keys()].join(', ') || 'none'
+  const names = [...clusters.keys()].join(', ') || 'none'
   throw new UsageError(`no context ${name}; saved contexts: ${names}. Add one with \`rollcall context add NAME URL\`.`)
+}
+
+/**
+ * Returns the saved cluster that has all these URLs, so that `--registry` with one of its nodes works like the context. Only
+ * clusters with HTTPS have more than their URLs.
+ */
+export const savedClusterOf = (
+  environment: Environment,
+  { urls, context }: { readonly urls: readonly string[]; readonly context?: string | undefined },
+): SavedCluster | undefined => {
+  if (!urls.every((url) => url.startsWith('https:'))) return undefined
+  const contexts = readContexts(environment)
+  if (context !== undefined) return contexts.clusters.get(savedName(contexts, context))
+  return contexts.clusters.values().find((one) => (one.ca ?? one.folder) && urls.every((url) => one.urls.includes(url)))
 }

@@ -1,0 +1,49 @@
+import { dirname } from 'node:path'
+import { decodeDecision } from '@rollcall/protocol'
+import type { Command } from 'commander'
+import { adminClient, adminToken } from '../credentials/admin-token.ts'
+import { withClusterKey, withKeyOrToken } from '../credentials/cluster-key.ts'
+import { withOwnKey } from '../credentials/cluster-tokens.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { table } from '../output/table.ts'
+import type { Context } from '../program/context.ts'
+import { readControl } from '../rekey/read-control.ts'
+
+/** `rollcall cluster invitations`: lists the invitations with which somebody could still join. */
+export const clusterInvitations = (
+  command: Command,
+): ((context: Context, options: DataOptions) => Promise<undefined>) => {
+  withDataOptions(command.description('list the invitations that are valid, and that no member of the cluster uses'))
+  return async (context, options) => {
+    const { folder, listed } = await withClusterKey(context, options, async (config, node) => {
+      const keyFolder = dirname(node.clusterKeyFile(config).path)
+      return { folder: keyFolder, listed: node.listedInvitations(keyFolder) }
+    })
+    const control = await withKeyOrToken(context, options, {
+      withKey: () => withOwnKey(readControl(context.client())),
+      withToken: async () => readControl(adminClient(context, await adminToken(context, 'Listing invitations'))),
+    })
+    const { Decisions } = await import('@rollcall/core')
+    const decisions = new Decisions()
+    for (const text of control.decisions) {
+      const decision = decodeDecision(Uint8Array.fromBase64(text))
+      if (decision.ok) decisions.add(decision.value)
+    }
+    const unused = listed.filter(
+      ({ nodeId, clusterKey, createdAt }) =>
+        clusterKey === control.cluster_key &&
+        !decisions.voids(nodeId, Date.parse(createdAt)) &&
+        !control.nodes.some(({ id }) => id === nodeId),
+    )
+    const rows = unused.map(({ nodeId, createdAt, note }) => [nodeId, createdAt, note])
+    context.result({
+      json: unused.map(({ nodeId, createdAt, note }) => ({ node_id: nodeId, created_at: createdAt, note })),
+      quiet: unused.map(({ nodeId }) => nodeId),
+      human:
+        rows.length === 0
+          ? [`no invitation that was made with the key in ${folder} is unused`]
+          : table(['NODE', 'CREATED', 'NOTE'], rows),
+      notes: rows.length === 0 ? [] : ['to withdraw one: rollcall cluster remove NODE'],
+    })
+  }
+}

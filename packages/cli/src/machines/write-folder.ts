@@ -1,0 +1,252 @@
+/**
+ * Brings the folder of a cluster up to date: its key, its admin's token, the context, and one folder for each machine. Creating a cluster,
+ * adding a machine, an upgrade, a new key and a restore are all one run of this, which can be repeated.
+ */
+import { existsSync } from 'node:fs'
+import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { basename, join, resolve } from 'node:path'
+import { HANDOVER_FILE, KEY_FILE } from '@rollcall/data'
+import { generateSeed, readInputFile, writeSecretFile } from '@rollcall/identity/node'
+import {
+  CLUSTER_KEY_FILE,
+  type ClusterKey,
+  ClusterKeyError,
+  clusterKeyOf,
+  handoverIn,
+  listInvitation,
+  readClusterKey,
+} from '@rollcall/node'
+import { loadConfig } from '@rollcall/node/config'
+import { equalBytes, type HostPort, type NodeId, parseNodeId } from '@rollcall/protocol'
+import { withBackups } from '../local/backup-failure.ts'
+import type { Context } from '../program/context.ts'
+import { UsageError } from '../program/failure.ts'
+import { readContexts, type SavedCluster, savedName, writeContexts } from '../remote/named-contexts.ts'
+import { type Admitted, admit, invitationOf } from './admit.ts'
+import { pemOfKey } from './certificates.ts'
+import { type Image, ownImage, writeImage } from './image.ts'
+import {
+  ADMIN_TOKEN_FILE,
+  CA_FILE,
+  MACHINES_FILE,
+  type Machine,
+  type Machines,
+  readMachines,
+  saveMachines,
+  urlOf,
+} from './machines-file.ts'
+import { BACKUP_FILE, caddyfile, GITIGNORE, machineCompose, NODE_TOML, POLICY_TOML } from './templates.ts'
+import { acmeOf, CA_KEY_FILE, planTls, type Tls } from './tls.ts'
+
+export interface FolderChoices {
+  readonly named?: readonly HostPort[] | undefined
+  readonly image?: string | undefined
+  readonly tls?: readonly string[] | undefined
+  readonly ca?: string | undefined
+  /** The path of a backup. */
+  readonly restore?: string | undefined
+}
+
+export interface WrittenFolder extends Admitted {
+  readonly context: string
+  readonly isNew: boolean
+  /** The machines that the folder had before this run. */
+  readonly earlier: readonly Machine[]
+  readonly tls: Tls
+  readonly image: Image
+  /** When the backup to restore was made. */
+  readonly backupAt: string | undefined
+}
+
+const SETTINGS_FILE = 'node.toml'
+const OWNER_ONLY = { recursive: true, mode: 0o700 }
+
+/** @throws UsageError before it has changed anything. */
+export const writeFolder = async (context: Context, path: string, choices: FolderChoices): Promise<WrittenFolder> => {
+  try {
+    return await write(context, resolve(path), choices)
+  } catch (error) {
+    throw error instanceof ClusterKeyError ? new UsageError(error.message) : error
+  }
+}
+
+const write = async (context: Context, folder: string, choices: FolderChoices): Promise<WrittenFolder> => {
+  const { named = [], restore } = choices
+  const nowMs = context.nowMs()
+  const keyPath = join(folder, CLUSTER_KEY_FILE)
+  const before = readMachines(folder)
+  const saved = await readClusterKey(keyPath)
+  requireFitFolder(folder, { before, saved, restore })
+  requireValidSettings(join(folder, SETTINGS_FILE))
+  const isNew = before === undefined && saved === undefined
+  const seed = generateSeed()
+  const key = isNew ? clusterKeyOf(seed) : saved
+  const handover = await handoverIn(key, keyPath)
+  const backup = restore === undefined ? undefined : await readBackup(restore)
+  const earlier = before?.machines ?? []
+  const admitted = admit({
+    present: earlier,
+    named,
+    key,
+    handover: handover?.handover,
+    lost: backup?.nodes,
+    keyPath,
+    nowMs,
+  })
+  const { machines, invited, adminToken } = admitted
+  const tls = await planTls(folder, machines, { given: choices.tls ?? [], ca: choices.ca, before: before?.tls }, nowMs)
+  const imageName = choices.image === undefined ? before?.image : choices.image || undefined
+  const image =
+    imageName === undefined ? await context.progress('packing the program', ownImage()) : { name: imageName }
+  const name = contextNameFor(context, folder, machines)
+
+  await mkdir(folder, OWNER_ONLY)
+  // A run that fails before `saveMachines` has made nothing that counts, and the next one makes it again.
+  await writeSecretFile(join(folder, '.gitignore'), GITIGNORE)
+  await writeSecretFile(join(folder, SETTINGS_FILE), NODE_TOML)
+  if (isNew) await writeSecretFile(join(folder, 'policy.toml'), POLICY_TOML)
+  if (tls.newCa) await replace(join(folder, CA_KEY_FILE), pemOfKey(tls.newCa.key))
+  if (tls.ca !== undefined) await writeFile(join(folder, CA_FILE), tls.ca)
+  if (adminToken !== undefined) await replace(join(folder, ADMIN_TOKEN_FILE), `${adminToken}\n`)
+  const [first] = machines
+  if (restore !== undefined && first !== undefined) {
+    await mkdir(join(folder, first.name), OWNER_ONLY)
+    await copyFile(restore, join(folder, first.name, BACKUP_FILE))
+  }
+  for (const { nodeId, host } of invited)
+    if (key !== undefined) await listInvitation(folder, { nodeId, clusterKey: key.publicKey, nowMs, note: host })
+  const restores = restore === undefined ? before?.restores : first?.nodeId
+  if (isNew) await writeSecretFile(keyPath, seed)
+  await saveMachines(folder, { image: imageName, tls: tls.tls, restores, machines }).catch(async (error: unknown) => {
+    if (isNew) await rm(keyPath)
+    throw error
+  })
+  context.changed(`saved ${join(folder, MACHINES_FILE)}`)
+  context.ifUnfinished(`Run \`rollcall cluster init ${folder}\` to write the rest, before you copy anything.`)
+
+  for (const gone of earlier.filter((one) => !machines.some(({ name }) => name === one.name)))
+    await rm(join(folder, gone.name), { recursive: true, force: true })
+  for (const machine of machines)
+    await writeMachine(folder, machine, {
+      image,
+      tls,
+      handover: handover?.bytes,
+      restores: machine.nodeId === restores,
+    })
+  saveContext(context, name, { urls: machines.map(urlOf), ca: tls.ca, folder })
+  return { ...admitted, context: name, isNew, earlier, tls, image, backupAt: backup?.madeAt }
+}
+
+const replace = (path: string, content: string | Uint8Array): Promise<boolean> =>
+  writeSecretFile(path, content, { overwrite: true })
+
+interface Found {
+  readonly before: Machines | undefined
+  readonly saved: ClusterKey | undefined
+  readonly restore: string | undefined
+}
+
+/** New nodes under the key of a cluster that runs would be a second, empty cluster with the same tokens. */
+const requireFitFolder = (folder: string, { before, saved, restore }: Found): void => {
+  if (existsSync(join(folder, KEY_FILE)))
+    throw new UsageError(
+      `${folder} is the data directory of a node. Name a new folder, or use \`rollcall cluster invite\`.`,
+    )
+  if (restore !== undefined && saved === undefined)
+    throw new UsageError(`a restore needs the latest key of the cluster; put it at ${join(folder, CLUSTER_KEY_FILE)}.`)
+  if (restore === undefined && saved !== undefined && before === undefined)
+    throw new UsageError(
+      `${folder} has a cluster key, but no ${MACHINES_FILE}. Put that file back. To rebuild the cluster of this key instead, pass a backup as --restore; for a new cluster, name another folder.`,
+    )
+}
+
+/** A mistake would otherwise show only when the nodes no longer start. */
+const requireValidSettings = (path: string): void => {
+  const loaded = existsSync(path) ? loadConfig({ config: path }, {}) : undefined
+  if (loaded?.ok === false) throw new UsageError(loaded.problems.join(' '))
+}
+
+const readBackup = (file: string): Promise<{ readonly madeAt: string; readonly nodes: readonly NodeId[] }> =>
+  withBackups(async ({ inspectBackup, membersOf }) => {
+    const { madeAt, nodeId } = await inspectBackup(file)
+    const ids = [nodeId, ...(await membersOf(file)).map(({ id }) => id)]
+    return { madeAt, nodes: ids.flatMap((id) => parseNodeId(id) ?? []) }
+  })
+
+interface Contents {
+  readonly image: Image
+  readonly tls: Tls
+  readonly handover: Uint8Array | undefined
+  readonly restores: boolean
+}
+
+const writeMachine = async (
+  root: string,
+  machine: Machine,
+  { image, tls, handover, restores }: Contents,
+): Promise<void> => {
+  const folder = join(root, machine.name)
+  const config = join(folder, 'config')
+  const credentials = tls.credentials.get(machine.name)
+  const acme = acmeOf(tls.tls)
+  const hasCa = tls.ca !== undefined
+  const files = {
+    [SETTINGS_FILE]: readInputFile(join(root, SETTINGS_FILE)),
+    [CA_FILE]: tls.ca,
+    'tls.pem': credentials?.chain.join(''),
+    'tls.key': credentials && pemOfKey(credentials.key),
+    Caddyfile: acme && caddyfile(hasCa),
+  }
+  await mkdir(config, OWNER_ONLY)
+  for (const [name, content] of Object.entries(files))
+    await (content === undefined ? rm(join(config, name), { force: true }) : replace(join(config, name), content))
+  // While the key is in the safe, the handover of an earlier run stays.
+  if (handover !== undefined) await replace(join(config, HANDOVER_FILE), handover)
+  if (!restores) await rm(join(folder, BACKUP_FILE), { force: true })
+  await replace(join(folder, 'invitation.env'), `ROLLCALL_JOIN=${machine.invitation}\n`)
+  await writeImage(folder, image)
+  await replace(join(folder, 'docker-compose.yml'), machineCompose({ machine, image, acme, hasCa, restores }))
+}
+
+/** The context has the name of the folder. @throws UsageError if another cluster has that name. */
+const contextNameFor = ({ environment }: Context, folder: string, machines: readonly Machine[]): string => {
+  const contexts = readContexts(environment)
+  const [own] = contexts.clusters.entries().find(([, one]) => one.folder === folder) ?? []
+  const name = own ?? savedName(contexts, basename(folder))
+  const taken = own === undefined ? contexts.clusters.get(name) : undefined
+  if (taken === undefined || machines.some((machine) => taken.urls.includes(urlOf(machine)))) return name
+  throw new UsageError(
+    `the context ${name} leads to ${taken.urls.join(', ')}. Name the folder differently, or run \`rollcall context remove ${name}\`.`,
+  )
+}
+
+const saveContext = ({ environment }: Context, name: string, cluster: SavedCluster): void =>
+  writeContexts(environment, {
+    current: name,
+    clusters: new Map([...readContexts(environment).clusters, [name, cluster]]),
+  })
+
+/** Returns the path of the key. @param retired the key that the nodes have. @throws UsageError if the folder is not theirs. */
+export const replaceKey = async (folder: string, text: string, retired: Uint8Array): Promise<string> => {
+  const [first] = readMachines(folder)?.machines ?? []
+  if (first === undefined || !equalBytes(invitationOf(first).clusterKey, retired))
+    throw new UsageError(
+      `${folder} is the folder of another cluster, or has a new key that its machines have yet to get.`,
+    )
+  const path = join(folder, CLUSTER_KEY_FILE)
+  await replace(path, text)
+  return path
+}
+
+/** Call it once the cluster has removed the node. */
+export const dropMachine = async ({ environment }: Context, path: string, gone: Machine): Promise<void> => {
+  const folder = resolve(path)
+  const before = readMachines(folder)
+  if (before === undefined) return
+  await saveMachines(folder, { ...before, machines: before.machines.filter(({ nodeId }) => nodeId !== gone.nodeId) })
+  await rm(join(folder, gone.name), { recursive: true, force: true })
+  const { current, clusters } = readContexts(environment)
+  const without = (one: SavedCluster): SavedCluster =>
+    one.folder === folder && one.urls.length > 1 ? { ...one, urls: one.urls.filter((url) => url !== urlOf(gone)) } : one
+  writeContexts(environment, { current, clusters: new Map([...clusters].map(([name, one]) => [name, without(one)])) })
+}
