@@ -10,7 +10,7 @@ const isEnough = (onNewSide: number, others: readonly Member[]): boolean =>
   onNewSide >= 2 && 2 * onNewSide > others.length
 
 const otherFullMembers = (state: RegistryState): readonly Member[] =>
-  [...state.members.all()].filter(({ id }) => !state.isEdge(id))
+  [...state.members.all()].filter(({ isEdge }) => !isEdge)
 
 /** Returns true if most other full members have shown this node a newer cluster key than its own. */
 export const isLeftBehind = (state: RegistryState): boolean => {

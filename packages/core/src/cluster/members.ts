@@ -30,6 +30,8 @@ export interface Member {
   supported?: readonly string[] | undefined
   /** No status of it has arrived since this node took a handover (C10d). */
   hasOldKey?: boolean | undefined
+  /** As in its latest status. It is kept across restarts, because no status arrives from a member with another key. */
+  isEdge?: boolean | undefined
   /** Its latest report announced a drain or a stop. */
   isLeaving?: boolean
   /** Process that sent reports before the present one. If it sends another, both are running. */
@@ -130,6 +132,7 @@ export class Members {
     const member = this.#members.get(node) ?? this.add(node, now.monotonicMs)
     member.status = status
     member.name = status.name
+    member.isEdge = status.mode === 'edge'
     member.hasOldKey = undefined
     this.withNewKey.delete(node)
     member.heardMs = now.monotonicMs

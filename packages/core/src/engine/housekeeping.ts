@@ -114,7 +114,9 @@ export const flush = (context: StepContext, { isLast }: { readonly isLast: boole
 
 export const saveMember = (
   { store, monotonicMs }: StepContext,
-  { id, heardMs, auditHead, supported, name, hasOldKey }: Member,
+  { id, heardMs, auditHead, supported, name, hasOldKey, isEdge }: Member,
 ): void => {
-  store.push(putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported, name, hasOldKey }))
+  store.push(
+    putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported, name, hasOldKey, isEdge }),
+  )
 }

@@ -131,7 +131,7 @@ const receiveReport = (context: StepContext, { peer, report }: Input<'report'>):
 const changeMember = (context: StepContext, id: NodeId, change: () => void): void => {
   const detailsOf = (): string | undefined => {
     const member = context.state.members.get(id)
-    return member === undefined ? undefined : `${member.supported} ${member.name} ${member.hasOldKey}`
+    return member === undefined ? undefined : `${member.supported} ${member.name} ${member.hasOldKey} ${member.isEdge}`
   }
   const before = detailsOf()
   change()

@@ -28,4 +28,5 @@ export const restoreMember = (state: RegistryState, id: NodeId, row: MemberRow, 
   member.supported = row.supported
   member.name = row.name
   member.hasOldKey = row.hasOldKey
+  member.isEdge = row.isEdge
 }

@@ -148,6 +148,7 @@ export interface MemberRow {
   readonly supported?: readonly string[] | undefined
   readonly name?: string | undefined
   readonly hasOldKey?: boolean | undefined
+  readonly isEdge?: boolean | undefined
 }
 
 /** Table `member`. */
@@ -158,9 +159,11 @@ export const putMember = (id: NodeId, row: MemberRow): StoreOp =>
     encode([
       Math.round(Math.min(row.silentMs, Number.MAX_SAFE_INTEGER)),
       row.auditHead === undefined ? null : encodeAuditHead(row.auditHead),
-      [row.supported ?? null, row.name ?? null, ...(row.hasOldKey ? [1] : [])],
+      [row.supported ?? null, row.name ?? null, ...flagsOf(row)],
     ]),
   )
+
+const flagsOf = ({ hasOldKey, isEdge }: MemberRow): number[] => (isEdge ? [hasOldKey ? 1 : 0, 1] : hasOldKey ? [1] : [])
 
 export const delMember = (id: NodeId): StoreOp => del('member', id)
 
@@ -172,10 +175,11 @@ export const readMemberRow = (value: Uint8Array): Result<MemberRow> =>
     ...(reader.isLast() ? reader.nested('details', readMemberDetails) : {}),
   }))
 
-const readMemberDetails = (reader: Reader): Pick<MemberRow, 'supported' | 'name' | 'hasOldKey'> => ({
+const readMemberDetails = (reader: Reader): Pick<MemberRow, 'supported' | 'name' | 'hasOldKey' | 'isEdge'> => ({
   supported: reader.optional(() => readFeatures(reader, 'features')),
   name: reader.optional(() => reader.text('name', LIMITS.nodeNameCharsMax)),
   ...(reader.hasMore() && { hasOldKey: reader.uint('has the old key', 1) === 1 }),
+  ...(reader.hasMore() && { isEdge: reader.uint('is an edge node', 1) === 1 }),
 })
 
 /** Table `decision`: the signed bytes. */
