@@ -1,7 +1,7 @@
 /** What `cluster init` writes and refuses, and a node that starts from such a folder. `npm run test:machines` runs the folders on Docker. */
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
 import { createCa, issue, pemOfKey } from '../../packages/cli/src/machines/certificates.ts'
@@ -41,7 +41,7 @@ test('a repetition changes nothing, with the keys or without, and a new machine 
     const before = ofMachines()
     assert.match(
       await init('--node', 'HTTPS://M1.Example.net./'),
-      /for m in m1.example.net; do scp -r \S+\/\$m \$m:rollcall/,
+      /for m in m1.example.net; do .*m1 stays m1.example.org/s,
     )
     for (const name of ['cluster.key', 'ca.key']) rmSync(desk.path('prod', name))
     const all = files()
@@ -52,6 +52,7 @@ test('a repetition changes nothing, with the keys or without, and a new machine 
 test('a mistake is refused with its cause, and changes no file', () =>
   atLaptop(async ({ desk, init, refuses }) => {
     await refuses([], /name each machine/)
+    assert.match((await desk.call(['cluster', 'init', desk.path('prod')])).stderr, /has no machines.json/)
     for (const [host, pattern] of [
       ['localhost', /rollcall dev/],
       ['m1.example.org,m2.example.org', /neither a name nor an IP address/],
@@ -113,6 +114,34 @@ for (const [how, save] of Object.entries(SAVED))
       ])
     }))
 
+test('a change of the certificates keeps the earlier CA trusted, and can be taken back', () =>
+  atLaptop(async ({ desk, init, read, refuses }) => {
+    await init(...TWO)
+    const own = read('ca.pem')
+    await init('--tls', 'acme')
+    assert.doesNotMatch(read('m1/config/Caddyfile'), /acme_ca_root/)
+    await init('--tls', 'own')
+    const ca = await createCa('company', Date.now())
+    const { chain, key } = await issue(ca, '*.example.org', Date.now())
+    writeFileSync(desk.path('tls'), chain + pemOfKey(key))
+    writeFileSync(desk.path('ca'), String(ca.chain))
+    await refuses(['--tls', desk.path('tls')], /would not trust the certificate of m1/)
+    assert.match(await init('--tls', desk.path('tls'), '--ca', desk.path('ca')), /ca.pem has changed/)
+    assert.equal(read('ca.pem'), own + ca.chain)
+  }))
+
+test('a machine that is gone leaves the invitations of the others, which would wait for it', () =>
+  atLaptop(async ({ desk, init, read }) => {
+    await init(...TWO, '--node', 'typo.example.org')
+    const invitation = () => parseInvitation(read('m1/invitation.env').split('=')[1]).value
+    const { seed, decisions } = invitation()
+    const file = JSON.parse(read('machines.json'))
+    writeFileSync(desk.path('prod/machines.json'), JSON.stringify({ ...file, machines: file.machines.slice(0, 2) }))
+    await init('--node', 'm3.example.org')
+    const addresses = ['m2', 'm3'].map((name) => `/dns/${name}.example.org/tcp/9001/ws`)
+    assert.deepEqual(invitation(), { ...invitation(), seed, decisions, addresses })
+  }))
+
 test('a certificate of the own CA is renewed in its last year', (t) =>
   atLaptop(async ({ init, read }) => {
     await init(...TWO)
@@ -163,8 +192,34 @@ test('C12: a node starts from its folder, and the context gives commands its CA,
       const { node_id: id } = JSON.parse(await done('cluster invite --note spare --json'))
       assert.match(await done('cluster invitations'), new RegExp(`^NODE.*\\n${id} .* spare$`))
       assert.match(await done(`cluster remove ${id}`), /^withdrew the invitation/)
+      const key = readFileSync(desk.path('prod/cluster.key'))
       rmSync(desk.path('prod/cluster.key'))
       assert.equal(await done(`cluster invitations -q --registry https://127.0.0.1:${port}`), '')
+
+      const prod = desk.path('prod')
+      assert.match(
+        (await run(`cluster rekey --out ${prod}`)).stderr,
+        /lack the keys of payments; put the cluster key back/,
+      )
+      await done(`backup ${desk.path('backup')} --online`)
+      mkdirSync(desk.path('heir'))
+      writeFileSync(desk.path('heir/cluster.key'), Buffer.alloc(32, 1))
+      const restore = `--restore ${desk.path('backup')}`
+      assert.match(
+        (await run(`cluster init ${desk.path('heir')} ${restore} ${TWO.join(' ')}`)).stderr,
+        /belongs to another cluster/,
+      )
+      writeFileSync(desk.path('prod/cluster.key'), key)
+      assert.match((await run(`cluster init ${prod} ${restore}`)).stderr, /If they are all lost, pass --yes/)
+
+      await done(`cluster rekey --out ${prod}`)
+      cpSync(desk.path('prod/before-new-key'), prod, { recursive: true })
+      await init()
+      await done('team token payments')
+      assert.equal(existsSync(desk.path('prod/192.0.2.1/config/handover')), false)
+
+      await done(`context add prod https://127.0.0.1:${port} https://127.0.0.1:${await freePort()}`)
+      assert.match((await run('ls')).stderr, /missing token/)
     } finally {
       await node.stop()
     }

@@ -9,7 +9,7 @@ interface NightlyInit {
   readonly folder: string
   readonly clock: Clock
   readonly log: Log
-  /** A node that has yet to sync would replace a good backup with an empty one. */
+  /** A node that has yet to sync would leave an empty backup for that day. */
   readonly isReady: () => boolean
   /** Gets undefined after a backup that has succeeded. */
   readonly onProblem: (problem: string | undefined) => void

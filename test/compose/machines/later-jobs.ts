@@ -1,8 +1,18 @@
 /** The later jobs of docs/production.md as they are printed, and a closed port. Blocking the port needs root. */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { freePort } from '../../e2e/support/free-port.ts'
@@ -118,6 +128,7 @@ export const laterJobs = (world) => {
         assert.match(await admin.shell(start.join('\n')), /^peers +3 alive$/m)
         await callsPass(world, ['m4'])
         await admin.shell('rollcall cluster remove m4 && rollcall status --wait 2m')
+        assert.equal(existsSync(admin.path('prod/m4')), false)
         assert.equal(await admin.shell('rollcall cluster invitations -q'), '')
         await site.wipe('m4')
       },
@@ -175,6 +186,25 @@ export const laterJobs = (world) => {
         const restored = { ...world, admin: heir }
         await callsPass(restored, THREE)
         for (const name of THREE) assert.equal((await callAt(restored, name, 'get_balance', leaver.token)).status, 401)
+      },
+    },
+    {
+      name: 'a new cluster that waits for a mistaken machine names it, and starts once that is replaced',
+      run: async () => {
+        await site.wipe(...THREE, 'watcher')
+        const novice = site.laptop('novice')
+        const bring = (names) =>
+          `for m in ${names}; do ssh $m mkdir -p rollcall && scp -r prod/$m/* $m:rollcall && ssh $m 'cd rollcall && docker compose up -d'; done`
+        await novice.shell(
+          `rollcall cluster init prod --node m1.example.org --node m2.example.org --node m4.example.org`,
+        )
+        await novice.shell(bring('m1 m2'))
+        await until(PATIENCE_MS, async () => {
+          const printed = await novice.shell('! rollcall status')
+          return /m2.example.org is not ready.*cannot reach \S+m4.example.org.*open port 9001/.test(printed) || printed
+        })
+        await novice.shell('rollcall cluster remove m4 && rollcall cluster init prod --node m3.example.org')
+        assert.match(await novice.shell(`${bring('m1 m2 m3')}; rollcall status --wait 2m`), /^peers +2 alive$/m)
       },
     },
   ]

@@ -2,9 +2,9 @@ import type { SetUpNode } from '@rollcall/node'
 import { type HostPort, isLoopback, isUnspecified, parseHostPort } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { InvalidArgumentError } from 'commander'
-import { withClusterKey } from '../credentials/cluster-key.ts'
-import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
-import { readMachines } from '../machines/machines-file.ts'
+import { namesKey, withClusterKey } from '../credentials/cluster-key.ts'
+import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
+import { MACHINES_FILE, MESH_PORT, readMachines } from '../machines/machines-file.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
@@ -15,6 +15,7 @@ interface Options extends DataOptions {
   readonly ca?: string
   readonly image?: string
   readonly restore?: string
+  readonly yes?: true
 }
 
 const HTTPS_PORT = 443
@@ -31,7 +32,7 @@ const parseMachine = (text: string, before: readonly HostPort[] = []): readonly 
   const { host, port } = at.value
   if (isUnspecified(host) || isLoopback(host))
     throw new InvalidArgumentError('Other machines cannot reach it. For a cluster on this machine, run `rollcall dev`.')
-  if ([0, 80, 9001].includes(port))
+  if ([0, 80, MESH_PORT].includes(port))
     throw new InvalidArgumentError('Its port is for HTTPS, and cannot be 0, 80 or 9001.')
   return [...before, at.value]
 }
@@ -73,7 +74,7 @@ export const clusterInit = (
       '--restore <file>',
       'after the loss of all nodes: make new ones, of which the first begins with this backup',
     )
-  withDataOptions(command)
+  withDataOptions(command.option('--yes', 'with --restore: confirm that the machines in the folder are lost'))
   return async (context, folders, options) => {
     const [first = ''] = folders
     const folder = context.path(first, 'the folder')
@@ -91,6 +92,7 @@ export const clusterInit = (
     ])
     const written = await writeFolder(context, folder, {
       named: node,
+      yes: options.yes,
       image,
       tls: tls?.map((value) => (isFileOfTls(value) ? context.path(value, '--tls') : value)),
       ca: ca && context.path(ca, '--ca'),
@@ -101,9 +103,12 @@ export const clusterInit = (
 }
 
 /** What an init container does, so that its node runs without the cluster key. */
-const admitFolders = async (context: Context, folders: readonly string[], given: DataOptions): Promise<undefined> => {
-  // A mistyped name of a cluster's folder must not become a node with the key of the current context.
-  const options = { ...given, data: await dataFolder(context, given) }
+const admitFolders = async (context: Context, folders: readonly string[], options: DataOptions): Promise<undefined> => {
+  // A mistyped or moved folder of a cluster must not become a node.
+  if (!namesKey(context, options))
+    throw new UsageError(
+      `${folders[0]} has no ${MACHINES_FILE}. For a new cluster, name each machine with --node. To admit data directories, name the folder of the key with --data.`,
+    )
   const dataDirs = folders.map((folder) => context.path(folder, 'data directory'))
   const warn = (text: string): void => context.warn(text)
   const log = { debug: () => undefined, info: (text: string) => context.note(text), warn, error: warn }

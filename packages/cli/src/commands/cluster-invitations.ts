@@ -1,8 +1,7 @@
-import { dirname } from 'node:path'
 import { decodeDecision } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { adminClient, adminToken } from '../credentials/admin-token.ts'
-import { withClusterKey, withKeyOrToken } from '../credentials/cluster-key.ts'
+import { invitationsOfKey, withKeyOrToken } from '../credentials/cluster-key.ts'
 import { withOwnKey } from '../credentials/cluster-tokens.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { table } from '../output/table.ts'
@@ -15,10 +14,7 @@ export const clusterInvitations = (
 ): ((context: Context, options: DataOptions) => Promise<undefined>) => {
   withDataOptions(command.description('list the invitations that are valid, and that no member of the cluster uses'))
   return async (context, options) => {
-    const { folder, listed } = await withClusterKey(context, options, async (config, node) => {
-      const keyFolder = dirname(node.clusterKeyFile(config).path)
-      return { folder: keyFolder, listed: node.listedInvitations(keyFolder) }
-    })
+    const { folder, listed } = await invitationsOfKey(context, options)
     const control = await withKeyOrToken(context, options, {
       withKey: () => withOwnKey(readControl(context.client())),
       withToken: async () => readControl(adminClient(context, await adminToken(context, 'Listing invitations'))),

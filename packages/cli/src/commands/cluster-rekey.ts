@@ -72,6 +72,10 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
         ? undefined
         : { key: join(folder, node.CLUSTER_KEY_FILE), handover: join(folder, node.HANDOVER_FILE) }
     let steps: readonly string[] = ['Nothing was written. Repeat the command with --out DIR to create the new key.']
+    if (isOfMachines && oldKey === undefined && options.teamTokens === undefined && missing.length > 0)
+      throw new UsageError(
+        `the new key would lack the keys of ${missing.join(', ')}; put the cluster key back at ${paths?.key}. If it is lost, pass a file with a whole token of each team as --team-tokens.`,
+      )
     if (folder !== undefined && paths !== undefined) {
       const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: context.nowMs() })
       if (isOfMachines) steps = await updateMachines(context, folder, made.key, { review, options })
@@ -203,7 +207,8 @@ const updateMachines = async (
   key: string,
   { review, options }: { readonly review: Review; readonly options: Options },
 ): Promise<readonly string[]> => {
-  const [{ replaceKey, writeFolder }, { folderViews }] = await Promise.all([
+  const [{ replaceKey, wayBack }, { writeFolder }, { folderViews }] = await Promise.all([
+    import('../machines/change-folder.ts'),
     import('../machines/write-folder.ts'),
     import('../machines/next-steps.ts'),
   ])
@@ -215,6 +220,7 @@ const updateMachines = async (
     `Replaced ${path} and the admin's token. Keep a copy of the new key. No node has changed yet.`,
     untilRestarts(options.stolen),
     ...human,
+    wayBack(folder),
   ]
 }
 

@@ -3,7 +3,7 @@ import type { Context } from '../program/context.ts'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 import { readContexts, savedName, writeContexts } from '../remote/named-contexts.ts'
 import { checkRegistries } from '../remote/registry.ts'
-import { readCa } from '../remote/trust.ts'
+import { readCas } from '../remote/trust.ts'
 
 /** `rollcall context add`: saves the registries of a cluster under a name, and replaces earlier ones. */
 export const contextAdd = (command: Command) => {
@@ -21,8 +21,8 @@ export const contextAdd = (command: Command) => {
     const { urls } = checkRegistries({ urls: written, source: `context ${text}` })
     const saved = readContexts(context.environment)
     const name = savedName(saved, text)
-    const ca = options.ca === undefined ? undefined : readCa(context.path(options.ca, '--ca'))
-    // A longer list of the same cluster keeps its CA and its folder. The admin's token must not go to another cluster.
+    const ca = options.ca === undefined ? undefined : readCas(context.path(options.ca, '--ca')).join('')
+    // A longer list of the same cluster keeps its CA and its folder.
     const before = saved.clusters.get(name)
     const kept = before?.urls.some((url) => urls.includes(url)) ? before : undefined
     const cluster = { urls, ca: ca ?? kept?.ca, folder: kept?.folder }

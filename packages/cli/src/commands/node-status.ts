@@ -47,7 +47,7 @@ const fetchStatus = async (context: Context, signal: AbortSignal): Promise<Answe
   const [asked] = await Promise.allSettled([client.cluster({ signal })])
   const problems = await machineProblems(context, asked.status === 'fulfilled' ? asked.value : undefined, signal)
   if (asked.status === 'rejected') {
-    if (problems.length === 0) throw asked.reason
+    if (problems.length === 0 || asked.reason?.http === 401) throw asked.reason
     // No node of a new cluster is ready until all are connected, and only their own reasons say which are not.
     const human = [context.style.red('no node has described the cluster'), ...problems.map((text) => `  ${text}`)]
     return { exit: EXIT.failed, json: { healthy: false, reasons: problems }, quiet: ['unhealthy'], human }

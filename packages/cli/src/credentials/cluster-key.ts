@@ -1,5 +1,7 @@
 /** Shared by the commands that sign with the cluster key. */
-import type { ClusterKey, Config } from '@rollcall/node'
+import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
+import type { ClusterKey, Config, ListedInvitation } from '@rollcall/node'
 import { isLoopback } from '@rollcall/protocol'
 import { type DataOptions, nodeConfig } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
@@ -13,23 +15,34 @@ export const withClusterKey = async <T>(
   use: (config: Config, node: typeof import('@rollcall/node')) => Promise<T>,
 ): Promise<T> => {
   const node = await import('@rollcall/node')
-  const config = await nodeConfig(context, withSavedFolder(context, options))
+  const saved = namesKey(context, options) ? undefined : context.savedCluster?.folder
+  const config = await nodeConfig(context, saved === undefined ? options : { ...options, data: saved })
   try {
     return await use(config, node)
   } catch (error) {
-    throw error instanceof node.ClusterKeyError ? new UsageError(error.message) : error
+    if (!(error instanceof node.ClusterKeyError)) throw error
+    const { path } = node.clusterKeyFile(config)
+    throw new UsageError(
+      saved && !existsSync(path) ? `this needs the cluster key; put it back at ${path}.` : error.message,
+    )
   }
 }
 
 const NAMING_VARIABLES = ['ROLLCALL_NODE_DATA_DIR', 'ROLLCALL_CONFIG', 'ROLLCALL_MESH_CLUSTER_KEY_FILE']
 
-/** The folder of `cluster init` has the key, unless the user names another place. */
-const withSavedFolder = (context: Context, options: DataOptions): DataOptions => {
-  const isNamed =
-    (options.data ?? options.config) !== undefined || NAMING_VARIABLES.some((name) => context.environment[name])
-  const folder = isNamed ? undefined : context.savedCluster?.folder
-  return folder === undefined ? options : { ...options, data: folder }
-}
+/** Returns true if the user has said where the key is. Otherwise it is in the folder of the context, or in `./data`. */
+export const namesKey = ({ environment }: Context, { data, config, set }: DataOptions): boolean =>
+  (data ?? config ?? set) !== undefined || NAMING_VARIABLES.some((name) => environment[name])
+
+/** Returns the folder of the key, which may be in the safe, with the invitations that are listed there. */
+export const invitationsOfKey = (
+  context: Context,
+  options: DataOptions,
+): Promise<{ readonly folder: string; readonly listed: readonly ListedInvitation[] }> =>
+  withClusterKey(context, options, async (config, { clusterKeyFile, listedInvitations }) => {
+    const folder = dirname(clusterKeyFile(config).path)
+    return { folder, listed: listedInvitations(folder) }
+  })
 
 /** Reads the cluster key. All later requests of the command prove it, and need no token. @throws UsageError */
 export const clusterKey = async (context: Context, options: DataOptions): Promise<ClusterKey> => {

@@ -23,8 +23,7 @@ import {
   signDecision,
 } from '@rollcall/protocol'
 import { UsageError } from '../program/failure.ts'
-import { MACHINES_FILE, type Machine, type Place } from './machines-file.ts'
-import { MESH_PORT } from './templates.ts'
+import { MACHINES_FILE, type Machine, MESH_PORT, type Place } from './machines-file.ts'
 
 export interface AdmitInit {
   readonly present: readonly Machine[]
@@ -81,20 +80,23 @@ export const admit = (init: AdmitInit): Admitted => {
   const invited: Machine[] = []
   const machines = places.map((place) => {
     const before = startsAnew ? undefined : staying.find(({ host }) => host === place.host)
-    if (before !== undefined && !hasNewKey) return { ...before, ...place }
+    const others = places.filter((other) => other !== place).map(({ host }) => multiaddrOf({ host, port: MESH_PORT }))
+    const earlier = before && invitationOf(before)
+    // New nodes wait for all machines in their invitation, so one that is gone must leave it.
+    const isOutdated = key !== undefined && earlier?.addresses.some((address) => !others.includes(address))
+    if (before !== undefined && !hasNewKey && !isOutdated) return { ...before, ...place }
     if (key === undefined)
       throw new UsageError(`admitting ${place.name} needs the cluster key; put it back at ${keyPath}.`)
     // A node that the review has not seen gets another key, because the holder of the old cluster key may have its present one.
-    const isKept = before !== undefined && handover?.certificates.has(before.nodeId)
-    const seed = (isKept && invitationOf(before).seed) || generateSeed()
+    const isKept = before !== undefined && (!hasNewKey || handover?.certificates.has(before.nodeId))
+    const seed = (isKept && earlier?.seed) || generateSeed()
     const nodeId = nodeIdOf(nativeSigner(seed).publicKey)
-    const others = places.filter((other) => other !== place).slice(0, ADDRESSES_MAX)
     const invitation = formatInvitation({
       seed,
       certificate: issueCertificate(key, nodeId, nowMs),
       clusterKey: key.publicKey,
-      addresses: others.map(({ host }) => multiaddrOf({ host, port: MESH_PORT })),
-      decisions: adminToken === undefined ? [] : firstDecisions(key, adminToken, init),
+      addresses: others.slice(0, ADDRESSES_MAX),
+      decisions: adminToken === undefined ? (earlier?.decisions ?? []) : firstDecisions(key, adminToken, init),
     })
     const machine = { ...place, nodeId, invitation }
     invited.push(machine)

@@ -66,8 +66,12 @@ export const bestFor = (host: string, candidates: readonly Credentials[], nowMs:
 export const isDue = (credentials: Credentials, nowMs: number): boolean =>
   endOf(credentials).getTime() - nowMs < RENEWAL_MS
 
+const CA_NAME = 'CA of the rollcall cluster'
+
+export const isOwnCa = ({ subject }: X509Certificate): boolean => subject.startsWith(`CN=${CA_NAME} `)
+
 export const createCa = (name: string, nowMs: number): Promise<Credentials> =>
-  create(`rollcall ${name} CA`, undefined, { nowMs, lifetimeMs: CA_LIFETIME_MS }, [
+  create(`${CA_NAME} ${name}`, undefined, { nowMs, lifetimeMs: CA_LIFETIME_MS }, [
     new x509.BasicConstraintsExtension(true, 0, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
   ])

@@ -7,6 +7,7 @@ import { UsageError } from '../program/failure.ts'
 
 export const MACHINES_FILE = 'machines.json'
 export const ADMIN_TOKEN_FILE = 'admin.token'
+export const MESH_PORT = 9001
 export const CA_FILE = 'ca.pem'
 
 export interface Place {

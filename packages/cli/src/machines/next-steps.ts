@@ -3,34 +3,32 @@ import { join } from 'node:path'
 import { shellQuote } from '../output/shell-quote.ts'
 import type { Context, Views } from '../program/context.ts'
 import { endOf } from './certificates.ts'
-import { CA_FILE, type Machine, shortPath, urlOf } from './machines-file.ts'
-import { MESH_PORT } from './templates.ts'
+import { ADMIN_TOKEN_FILE, CA_FILE, type Machine, MESH_PORT, shortPath, urlOf } from './machines-file.ts'
 import type { WrittenFolder } from './write-folder.ts'
 
-const UP = `ssh $m 'cd rollcall && docker compose up -d'`
 const WAIT = 'rollcall status --wait 2m'
 
-const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(' ')
-
-/** A second `scp -r` of a folder would put it inside the first, so machines that have one get its contents. */
+/** The copy works whether or not the machine has the folder. A second `scp -r` of the folder itself would put it inside the first. */
 const stepsOf = (folder: string, { machines, earlier, invited, adminToken }: WrittenFolder): readonly string[] => {
-  const added = machines.filter(({ host }) => !earlier.some((one) => one.host === host))
-  const others = machines.filter((one) => !added.includes(one))
-  const isAllAtOnce = adminToken !== undefined
-  const update = `for m in ${namesOf(others)}; do scp -r ${folder}/$m/* $m:rollcall && ${UP}${isAllAtOnce ? '' : ` && ${WAIT} || break`}; done`
-  const start = `for m in ${namesOf(added)}; do scp -r ${folder}/$m $m:rollcall && ${UP}; done`
-  const updates = others.length > 0 && (isAllAtOnce || invited.length === 0)
+  const loop = (some: readonly Machine[], more = ''): string =>
+    `  for m in ${some.map(({ name }) => name).join(' ')}; do ssh $m mkdir -p rollcall && scp -r ${folder}/$m/* $m:rollcall && ssh $m 'cd rollcall && docker compose up -d --remove-orphans'${more}; done`
+  const hasRun = invited.some(({ nodeId }) => earlier.some((one) => one.nodeId === nodeId))
+  if (adminToken !== undefined || (invited.length > 0 && !hasRun))
+    return ['Bring it to the machines:', loop(invited), `  ${WAIT}`]
   return [
-    ...(updates ? ['Update the machines:', `  ${update}`] : []),
-    ...(added.length > 0
-      ? [
-          `Start the new machines. On one that has a folder rollcall, copy ${folder}/NAME/* into it instead:`,
-          `  ${start}`,
-        ]
-      : []),
-    ...(isAllAtOnce || added.length > 0 ? [`  ${WAIT}`] : []),
+    'Update one machine at a time:',
+    loop(
+      machines.toSorted((one, other) => Number(earlier.some(isAt(one))) - Number(earlier.some(isAt(other)))),
+      ` && ${WAIT} || break`,
+    ),
+    `If the cluster has yet to start, or to get a new key, leave out "&& ${WAIT} || break", and run that at the end.`,
   ]
 }
+
+const isAt =
+  ({ host }: Machine) =>
+  (other: Machine): boolean =>
+    other.host === host
 
 export const folderViews = (context: Context, path: string, written: WrittenFolder): Views => {
   const { machines, invited, isNew, tls, image, backupAt } = written
@@ -60,7 +58,7 @@ export const folderViews = (context: Context, path: string, written: WrittenFold
         (one) =>
           `wrote ${join(folder, one.name)} for ${urlOf(one)}${untilOf(one) ? `, with a certificate until ${untilOf(one)}` : ''}`,
       ),
-      `commands now use the context ${written.context}, with the token in ${join(folder, 'admin.token')}`,
+      `commands now use the context ${written.context}, with the token in ${join(folder, ADMIN_TOKEN_FILE)}`,
       '',
       ...stepsOf(folder, written),
       ...(isNew
@@ -72,9 +70,20 @@ export const folderViews = (context: Context, path: string, written: WrittenFold
       ...(isNew
         ? [`keep a copy of ${join(folder, 'cluster.key')}; nothing can replace a lost cluster without it`]
         : []),
-      ...(tls.newCa
+      ...(tls.isCaChanged && isNew
         ? [`other people's clients must trust ${join(folder, CA_FILE)}: rollcall context add NAME URL… --ca FILE`]
         : []),
+      ...(tls.isCaChanged && !isNew
+        ? [
+            `${join(folder, CA_FILE)} has changed. Before you update the machines, give it to people, and to each watcher with a restart`,
+          ]
+        : []),
+      ...invited.flatMap(({ name, host }) => {
+        const twin = machines.find((one) => one.name === host.split('.')[0] && one.name !== name)
+        return twin
+          ? `${twin.name} stays ${twin.host}. If that is a typo, run \`rollcall cluster remove\` for both, or if no machine has started, delete ${folder} and begin again`
+          : []
+      }),
       ...(backupAt ? [lostSince(backupAt)] : []),
       ...(source.startsWith('context ') ? [] : [`${source} still takes precedence over the context`]),
     ],

@@ -1,9 +1,8 @@
 /** The texts of the files for a machine and for a team's watcher. They work with Compose v2 and with docker-compose 1.29. */
 import { isIP } from 'node:net'
 import { IMAGE_FOLDER, type Image } from './image.ts'
-import { CA_FILE, type Machine, urlOf } from './machines-file.ts'
+import { CA_FILE, type Machine, MESH_PORT, urlOf } from './machines-file.ts'
 
-export const MESH_PORT = 9001
 export const BACKUP_FILE = 'restore.backup'
 
 export interface MachinePlan {
@@ -156,12 +155,12 @@ export const machineCompose = (plan: MachinePlan): string => {
   )
 }
 
-export const caddyfile = (hasCa: boolean): string =>
+export const caddyfile = (isPrivate: boolean): string =>
   lines(
     `{
 	admin off
 	acme_ca {$ACME_DIRECTORY}`,
-    hasCa && `	acme_ca_root /settings/${CA_FILE}`,
+    isPrivate && `	acme_ca_root /settings/${CA_FILE}`,
     `	# The clients of Zynd have their token in the URL, and Caddy logs the URL of a request that fails.
 	log default {
 		format filter {

@@ -1,10 +1,21 @@
 /** Decides where the certificates of a cluster come from, and gets one for each machine. It writes nothing. */
+
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { getCACertificates } from 'node:tls'
 import { UsageError } from '../program/failure.ts'
-import { readCa } from '../remote/trust.ts'
-import { bestFor, type Credentials, createCa, isDue, issue, readCredentials, savedCredentials } from './certificates.ts'
+import { readCas } from '../remote/trust.ts'
+import {
+  bestFor,
+  type Credentials,
+  createCa,
+  isDue,
+  isOwnCa,
+  issue,
+  readCredentials,
+  savedCredentials,
+} from './certificates.ts'
 import { CA_FILE, type Place } from './machines-file.ts'
 
 export const CA_KEY_FILE = 'ca.key'
@@ -22,8 +33,12 @@ export interface TlsChoice {
 export interface Tls {
   /** As in `Machines`. */
   readonly tls: string
-  /** The certificate that clients must trust, in PEM. */
+  /** The certificates that clients must trust, in PEM. */
   readonly ca: string | undefined
+  /** `ca` has gained a certificate. It loses none, because machines change theirs one at a time. */
+  readonly isCaChanged?: boolean
+  /** Caddy must trust `ca` for the directory, in place of the public CAs. */
+  readonly hasPrivateAcme?: boolean
   /** Present if this run has created the CA. */
   readonly newCa?: Credentials | undefined
   /** By the name of the machine. Empty with ACME. */
@@ -54,16 +69,21 @@ export const planTls = async (
 ): Promise<Tls> => {
   const tls = sourceOf(choice)
   const caPath = join(folder, CA_FILE)
-  const savedCa = existsSync(caPath) ? readCa(caPath) : undefined
+  const savedCas = existsSync(caPath) ? readCas(caPath) : []
   const savedAt = ({ name }: Place): readonly Credentials[] =>
     savedCredentials(join(folder, name, 'config/tls.pem'), join(folder, name, 'config/tls.key'))
   if (tls === 'own') {
     if (choice.ca !== undefined)
       throw new UsageError('--ca names the CA of your own files or ACME server; pass --tls too.')
-    return fromOwnCa(folder, places, { savedCa, savedAt, nowMs })
+    return fromOwnCa(folder, places, { savedCas, savedAt, nowMs })
   }
-  const ca = choice.ca === undefined ? savedCa : readCa(choice.ca)
-  if (tls !== 'files') return { tls, ca, credentials: new Map() }
+  const added = (choice.ca === undefined ? [] : readCas(choice.ca)).filter(
+    (one) => !savedCas.some(({ raw }) => raw.equals(one.raw)),
+  )
+  const cas = [...savedCas, ...added]
+  const trust = { tls, ca: cas.join('') || undefined, isCaChanged: added.length > 0 }
+  const hasPrivateAcme = tls !== LETS_ENCRYPT && !cas.every(isOwnCa)
+  if (tls !== 'files') return { ...trust, hasPrivateAcme, credentials: new Map() }
   const given = readCredentials(choice.given)
   const credentialsOf = (place: Place): Credentials => {
     const found =
@@ -77,11 +97,17 @@ export const planTls = async (
   const credentials = new Map(places.map((place) => [place.name, credentialsOf(place)]))
   if (choice.given.length > 0 && !given.some((one) => [...credentials.values()].includes(one)))
     throw new UsageError('the files in --tls have no valid certificate for any machine together with its key.')
-  return { tls, ca, credentials }
+  const roots = [...cas, ...getCACertificates('default').map((pem) => new X509Certificate(pem))]
+  for (const [name, { chain }] of credentials)
+    if (!chain.some((one) => roots.some((root) => one.checkIssued(root) || one.raw.equals(root.raw))))
+      throw new UsageError(
+        `clients would not trust the certificate of ${name}. Pass its intermediate certificates as --tls too, and a private CA as --ca.`,
+      )
+  return { ...trust, credentials }
 }
 
 interface OwnInit {
-  readonly savedCa: string | undefined
+  readonly savedCas: readonly X509Certificate[]
   readonly savedAt: (place: Place) => readonly Credentials[]
   readonly nowMs: number
 }
@@ -89,15 +115,17 @@ interface OwnInit {
 const fromOwnCa = async (
   folder: string,
   places: readonly Place[],
-  { savedCa, savedAt, nowMs }: OwnInit,
+  { savedCas, savedAt, nowMs }: OwnInit,
 ): Promise<Tls> => {
   const keyPath = join(folder, CA_KEY_FILE)
-  const newCa = savedCa === undefined ? await createCa(basename(folder), nowMs) : undefined
+  const newCa = savedCas.some(isOwnCa) ? undefined : await createCa(basename(folder), nowMs)
   const signer = newCa ?? savedCredentials(join(folder, CA_FILE), keyPath)[0]
-  const ca = savedCa ?? String(newCa?.chain[0])
+  const cas = [...savedCas, ...(newCa?.chain ?? [])]
   const credentials = new Map<string, Credentials>()
   for (const place of places) {
-    const ofThisCa = savedAt(place).filter(({ chain: [one] }) => one.verify(new X509Certificate(ca).publicKey))
+    const ofThisCa = savedAt(place).filter(({ chain: [one] }) =>
+      cas.some((ca) => isOwnCa(ca) && one.verify(ca.publicKey)),
+    )
     const saved = bestFor(place.host, ofThisCa, nowMs)
     const isKept = saved !== undefined && (signer === undefined || !isDue(saved, nowMs))
     const found = isKept ? saved : signer && (await issue(signer, place.host, nowMs))
@@ -107,5 +135,5 @@ const fromOwnCa = async (
       )
     credentials.set(place.name, found)
   }
-  return { tls: 'own', ca, newCa, credentials }
+  return { tls: 'own', ca: cas.join(''), isCaChanged: newCa !== undefined, newCa, credentials }
 }

@@ -1,10 +1,11 @@
 /**
  * Brings the folder of a cluster up to date: its key, its admin's token, the context, and one folder for each machine. Creating a cluster,
- * adding a machine, an upgrade, a new key and a restore are all one run of this, which can be repeated.
+ * adding a machine, an upgrade, a new key and a restore are all one run of this.
  */
+
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
-import { basename, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { HANDOVER_FILE, KEY_FILE } from '@rollcall/data'
 import { generateSeed, readInputFile, writeSecretFile } from '@rollcall/identity/node'
 import {
@@ -12,17 +13,20 @@ import {
   type ClusterKey,
   ClusterKeyError,
   clusterKeyOf,
+  type FoundHandover,
   handoverIn,
   listInvitation,
   readClusterKey,
+  readHandover,
+  readStoredMembership,
 } from '@rollcall/node'
 import { loadConfig } from '@rollcall/node/config'
 import { equalBytes, type HostPort, type NodeId, parseNodeId } from '@rollcall/protocol'
 import { withBackups } from '../local/backup-failure.ts'
+import { isAffirmed } from '../output/confirm.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { readContexts, type SavedCluster, savedName, writeContexts } from '../remote/named-contexts.ts'
-import { type Admitted, admit, invitationOf } from './admit.ts'
+import { type Admitted, admit } from './admit.ts'
 import { pemOfKey } from './certificates.ts'
 import { type Image, ownImage, writeImage } from './image.ts'
 import {
@@ -35,6 +39,7 @@ import {
   saveMachines,
   urlOf,
 } from './machines-file.ts'
+import { contextNameFor, saveContext } from './own-context.ts'
 import { BACKUP_FILE, caddyfile, GITIGNORE, machineCompose, NODE_TOML, POLICY_TOML } from './templates.ts'
 import { acmeOf, CA_KEY_FILE, planTls, type Tls } from './tls.ts'
 
@@ -45,6 +50,7 @@ export interface FolderChoices {
   readonly ca?: string | undefined
   /** The path of a backup. */
   readonly restore?: string | undefined
+  readonly yes?: true | undefined
 }
 
 export interface WrittenFolder extends Admitted {
@@ -81,9 +87,11 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   const isNew = before === undefined && saved === undefined
   const seed = generateSeed()
   const key = isNew ? clusterKeyOf(seed) : saved
-  const handover = await handoverIn(key, keyPath)
-  const backup = restore === undefined ? undefined : await readBackup(restore)
+  const handover = (await handoverIn(key, keyPath)) ?? (await handoverBeside(key, folder))
+  const keys = [key?.publicKey ?? [], handover?.handover.first.rekey.retiredKeys ?? []].flat()
+  const backup = restore === undefined ? undefined : await readBackup(restore, keys, keyPath)
   const earlier = before?.machines ?? []
+  if (restore !== undefined && before !== undefined) await requireLoss(context, earlier, choices)
   const admitted = admit({
     present: earlier,
     named,
@@ -101,7 +109,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   const name = contextNameFor(context, folder, machines)
 
   await mkdir(folder, OWNER_ONLY)
-  // A run that fails before `saveMachines` has made nothing that counts, and the next one makes it again.
+  // No machine gets anything before `saveMachines`, so a run that fails until then can be repeated.
   await writeSecretFile(join(folder, '.gitignore'), GITIGNORE)
   await writeSecretFile(join(folder, SETTINGS_FILE), NODE_TOML)
   if (isNew) await writeSecretFile(join(folder, 'policy.toml'), POLICY_TOML)
@@ -130,7 +138,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
     await writeMachine(folder, machine, {
       image,
       tls,
-      handover: handover?.bytes,
+      handover: key && (handover?.bytes ?? null),
       restores: machine.nodeId === restores,
     })
   saveContext(context, name, { urls: machines.map(urlOf), ca: tls.ca, folder })
@@ -166,17 +174,41 @@ const requireValidSettings = (path: string): void => {
   if (loaded?.ok === false) throw new UsageError(loaded.problems.join(' '))
 }
 
-const readBackup = (file: string): Promise<{ readonly madeAt: string; readonly nodes: readonly NodeId[] }> =>
-  withBackups(async ({ inspectBackup, membersOf }) => {
+/** A key that 0.5.0 has made has its handover in a file of its own. */
+const handoverBeside = async (key: ClusterKey | undefined, folder: string): Promise<FoundHandover | undefined> => {
+  const found = await readHandover(join(folder, HANDOVER_FILE))
+  return key && found && equalBytes(found.handover.clusterKey, key.publicKey) ? found : undefined
+}
+
+/** @param keys the cluster key, and those that it has replaced. @throws UsageError if the backup is of none of them. */
+const readBackup = (
+  file: string,
+  keys: readonly Uint8Array[],
+  keyPath: string,
+): Promise<{ readonly madeAt: string; readonly nodes: readonly NodeId[] }> =>
+  withBackups(async ({ inspectBackup, membersOf, rowOf }) => {
     const { madeAt, nodeId } = await inspectBackup(file)
+    const membership = await readStoredMembership({ get: (table, key) => rowOf(file, table, key) })
+    if (membership !== undefined && !keys.some((one) => equalBytes(one, membership.clusterKey)))
+      throw new UsageError(
+        `${keyPath} is older than ${file}, or belongs to another cluster. Put the latest key there. One that 0.5.0 has made also needs its file ${HANDOVER_FILE} beside it.`,
+      )
     const ids = [nodeId, ...(await membersOf(file)).map(({ id }) => id)]
     return { madeAt, nodes: ids.flatMap((id) => parseNodeId(id) ?? []) }
   })
 
+/** At the next update, machines that still run would go back to the backup, with its tokens that were revoked since. */
+const requireLoss = async (context: Context, machines: readonly Machine[], { yes }: FolderChoices): Promise<void> => {
+  const deed = `a restore replaces the nodes ${machines.map(({ name }) => name).join(', ')} and all that they have stored since the backup`
+  if (yes || (await isAffirmed(context, `${deed}. Are they all lost?`))) return
+  throw new UsageError(`nothing was changed, because ${deed}. If they are all lost, pass --yes.`)
+}
+
 interface Contents {
   readonly image: Image
   readonly tls: Tls
-  readonly handover: Uint8Array | undefined
+  /** Null if the key has none. Undefined while the key is in the safe, and the file of an earlier run then stays. */
+  readonly handover: Uint8Array | null | undefined
   readonly restores: boolean
 }
 
@@ -195,58 +227,15 @@ const writeMachine = async (
     [CA_FILE]: tls.ca,
     'tls.pem': credentials?.chain.join(''),
     'tls.key': credentials && pemOfKey(credentials.key),
-    Caddyfile: acme && caddyfile(hasCa),
+    Caddyfile: acme && caddyfile(tls.hasPrivateAcme === true),
   }
   await mkdir(config, OWNER_ONLY)
   for (const [name, content] of Object.entries(files))
     await (content === undefined ? rm(join(config, name), { force: true }) : replace(join(config, name), content))
-  // While the key is in the safe, the handover of an earlier run stays.
-  if (handover !== undefined) await replace(join(config, HANDOVER_FILE), handover)
+  if (handover) await replace(join(config, HANDOVER_FILE), handover)
+  if (handover === null) await rm(join(config, HANDOVER_FILE), { force: true })
   if (!restores) await rm(join(folder, BACKUP_FILE), { force: true })
   await replace(join(folder, 'invitation.env'), `ROLLCALL_JOIN=${machine.invitation}\n`)
   await writeImage(folder, image)
   await replace(join(folder, 'docker-compose.yml'), machineCompose({ machine, image, acme, hasCa, restores }))
-}
-
-/** The context has the name of the folder. @throws UsageError if another cluster has that name. */
-const contextNameFor = ({ environment }: Context, folder: string, machines: readonly Machine[]): string => {
-  const contexts = readContexts(environment)
-  const [own] = contexts.clusters.entries().find(([, one]) => one.folder === folder) ?? []
-  const name = own ?? savedName(contexts, basename(folder))
-  const taken = own === undefined ? contexts.clusters.get(name) : undefined
-  if (taken === undefined || machines.some((machine) => taken.urls.includes(urlOf(machine)))) return name
-  throw new UsageError(
-    `the context ${name} leads to ${taken.urls.join(', ')}. Name the folder differently, or run \`rollcall context remove ${name}\`.`,
-  )
-}
-
-const saveContext = ({ environment }: Context, name: string, cluster: SavedCluster): void =>
-  writeContexts(environment, {
-    current: name,
-    clusters: new Map([...readContexts(environment).clusters, [name, cluster]]),
-  })
-
-/** Returns the path of the key. @param retired the key that the nodes have. @throws UsageError if the folder is not theirs. */
-export const replaceKey = async (folder: string, text: string, retired: Uint8Array): Promise<string> => {
-  const [first] = readMachines(folder)?.machines ?? []
-  if (first === undefined || !equalBytes(invitationOf(first).clusterKey, retired))
-    throw new UsageError(
-      `${folder} is the folder of another cluster, or has a new key that its machines have yet to get.`,
-    )
-  const path = join(folder, CLUSTER_KEY_FILE)
-  await replace(path, text)
-  return path
-}
-
-/** Call it once the cluster has removed the node. */
-export const dropMachine = async ({ environment }: Context, path: string, gone: Machine): Promise<void> => {
-  const folder = resolve(path)
-  const before = readMachines(folder)
-  if (before === undefined) return
-  await saveMachines(folder, { ...before, machines: before.machines.filter(({ nodeId }) => nodeId !== gone.nodeId) })
-  await rm(join(folder, gone.name), { recursive: true, force: true })
-  const { current, clusters } = readContexts(environment)
-  const without = (one: SavedCluster): SavedCluster =>
-    one.folder === folder && one.urls.length > 1 ? { ...one, urls: one.urls.filter((url) => url !== urlOf(gone)) } : one
-  writeContexts(environment, { current, clusters: new Map([...clusters].map(([name, one]) => [name, without(one)])) })
 }

@@ -15,7 +15,7 @@ import type { Signer } from '@rollcall/protocol'
 import { latestTokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { Login } from '../login/login.ts'
-import { ADMIN_TOKEN_FILE } from '../machines/machines-file.ts'
+import { ADMIN_TOKEN_FILE, readMachines, urlOf } from '../machines/machines-file.ts'
 import { type ProgressText, showProgress } from '../output/progress.ts'
 import { drawScreen } from '../output/screen.ts'
 import { type Style, styleFor } from '../output/style.ts'
@@ -124,8 +124,15 @@ export class Context {
   /** The token that `cluster init` has saved for these registries, unless the user has given one or has logged in. */
   get savedAdminToken(): string | undefined {
     const folder = this.#options.isForOthers || this.#hasGivenToken ? undefined : this.savedCluster?.folder
-    const path = folder && join(folder, ADMIN_TOKEN_FILE)
-    if (!path || this.login !== undefined || !existsSync(path)) return undefined
+    if (folder === undefined || this.login !== undefined) return undefined
+    const path = join(folder, ADMIN_TOKEN_FILE)
+    if (!existsSync(path)) {
+      this.warn(`${path} is missing. If you have moved its folder, run \`rollcall cluster init\` with the new path.`)
+      return undefined
+    }
+    // `context add` can have put other hosts beside the machines.
+    const own = readMachines(folder)?.machines.map(urlOf) ?? []
+    if (!this.registries.urls.every((url) => own.includes(url))) return undefined
     return latestTokenIn(withoutComments(readTextFile(path)), `token in ${path}`)
   }
 

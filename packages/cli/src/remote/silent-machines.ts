@@ -1,9 +1,20 @@
 /** A cluster knows nothing of a machine that has never started, or whose port for clients is closed. The folder of `cluster init` does. */
+
 import { RollcallError } from '@rollcall/client'
+import { type Machine, MESH_PORT, readMachines, urlOf } from '../machines/machines-file.ts'
 import type { Context } from '../program/context.ts'
 import type { ClusterStatus } from './cluster-health.ts'
 
 const TIMEOUT_MS = 3_000
+const UPDATE = 'bring its folder there with the lines that `rollcall cluster init` prints'
+const UNREACHED = `. Start those machines, and open port ${MESH_PORT} between all of them`
+
+const adviceOn = (failure: string, { name, port }: Machine): string => {
+  if (/ENOTFOUND|EAI_AGAIN/.test(failure))
+    return `add that name to DNS, or if it is wrong, run \`rollcall cluster remove ${name}\``
+  if (/certificate/.test(failure)) return `its certificate is not the one that it should have, so ${UPDATE}`
+  return `start it, open its port ${port}, or see \`docker compose logs\` there`
+}
 
 /** Returns a sentence for each machine that clients cannot use. @param cluster undefined if no node has described it. */
 export const machineProblems = async (
@@ -11,18 +22,23 @@ export const machineProblems = async (
   cluster: ClusterStatus | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
-  if (context.savedCluster?.folder === undefined) return []
-  const problemAt = async (url: string): Promise<string | []> => {
+  const folder = context.savedCluster?.folder
+  const machines = (folder === undefined ? undefined : readMachines(folder))?.machines ?? []
+  const problemAt = async (machine: Machine): Promise<string | []> => {
+    const url = urlOf(machine)
     try {
       const client = context.clientOf([url], undefined, { timeoutMs: TIMEOUT_MS })
       const { not_ready: reason } = await client.read('/health', { signal })
-      if (reason !== undefined) return `${url} is not ready: ${reason}`
-      const isMember = cluster?.nodes.some((node) => node.url === url) ?? true
-      return isMember ? [] : `${url} answers, but is no member; copy its folder there, and run \`docker compose up -d\``
+      if (reason !== undefined)
+        return `${url} is not ready: ${reason}${String(reason).includes('cannot reach') ? UNREACHED : ''}`
+      const isMember = cluster?.nodes.some((node) => node.node_id === machine.nodeId) ?? true
+      return isMember ? [] : `${url} answers, but is not the node in ${machine.name}; ${UPDATE}`
     } catch (error) {
       if (!(error instanceof RollcallError)) throw error
-      return `${url} does not answer (${error.message}); open its port, and see \`docker compose logs\` there`
+      return `${url} does not answer (${error.message}); ${adviceOn(error.message, machine)}`
     }
   }
-  return (await Promise.all(context.registries.urls.map(problemAt))).flat()
+  return (
+    await Promise.all(machines.filter((one) => context.registries.urls.includes(urlOf(one))).map(problemAt))
+  ).flat()
 }

@@ -10,7 +10,7 @@ const trusted = new Set<string>()
 export const trustCa = (pem: string): void => {
   if (trusted.has(pem)) return
   trusted.add(pem)
-  setDefaultCACertificates([...getCACertificates('default'), pem])
+  setDefaultCACertificates([...getCACertificates('default'), ...(pem.match(PEM_BLOCK) ?? [])])
 }
 
 const PEM_BLOCK = /-----BEGIN ([A-Z ]+)-----.*?-----END \1-----/gs
@@ -41,8 +41,8 @@ export const certificatesIn = (path: string, blocks: readonly string[]): readonl
     })
 
 /** Returns only the certificates of a file, because a key beside them must not be passed on. @throws UsageError */
-export const readCa = (path: string): string => {
+export const readCas = (path: string): readonly X509Certificate[] => {
   const certificates = certificatesIn(path, readPemBlocks(path))
   if (certificates.length === 0) throw new UsageError(`${path} has no certificate; expected that of a CA, not its key.`)
-  return certificates.join('')
+  return certificates
 }

@@ -15,7 +15,7 @@ import { lchown, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readMemberRow, StoreError } from '@rollcall/core'
 import { NODE_TOKEN_FILE, readInputFile, renameWithRetries, syncFolder, writeSecretFile } from '@rollcall/identity/node'
-import { fromUtf8, parseNodeId } from '@rollcall/protocol'
+import { equalBytes, fromUtf8, parseNodeId } from '@rollcall/protocol'
 import { writeRows } from '@rollcall/store-level'
 import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, HANDOVER_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
 import { KEY_FILE } from '../key.ts'
@@ -94,6 +94,13 @@ export const membersOf = async (file: string): Promise<RestoreSummary['members']
     if (id !== undefined && row.ok) members.push({ id, name: row.value.name ?? '' })
   }
   return members
+}
+
+/** Reads one row, as the store of the backup would. */
+export const rowOf = async (file: string, table: string, key: Uint8Array): Promise<Uint8Array | undefined> => {
+  for await (const part of partsOf(file))
+    if (part.kind === 'pair' && part.pair[0] === table && equalBytes(part.pair[1], key)) return part.pair[2]
+  return undefined
 }
 
 /** Returns true if the key in the directory stays: it equals the key in the backup, or the backup has none. */

@@ -40,7 +40,7 @@ export const isAmong = (keys: readonly Uint8Array[] | undefined, key: Uint8Array
   keys?.some((one) => equalBytes(one, key)) === true
 
 /** @throws ClusterKeyError if the row is damaged. */
-export const readStoredMembership = async (store: Store): Promise<Membership | undefined> => {
+export const readStoredMembership = async (store: Pick<Store, 'get'>): Promise<Membership | undefined> => {
   const value = await store.get('meta', MEMBERSHIP_KEY)
   if (value === undefined) return undefined
   const decoded = decodeWith('membership', value, ROW_BYTES_MAX, (reader) => ({
