@@ -127,10 +127,7 @@ test('revoking a token lists the entries that it registered at any node, and rem
   const gone = [await start(leaving, 'tickets', { node: 1 }), await start(leaving, 'drafts', { node: 2 })]
   const kept = await start(staying, 'tickets')
   const byNote = await cluster.command('token revoke leaving --remove-instances')
-  assert.match(
-    byNote.stderr,
-    /needs the text or the whole id of a token of the cluster; `rollcall token list --cluster`/,
-  )
+  assert.match(byNote.stderr, /"leaving" is a note, and nothing was revoked.*: \w{12} /)
   const { stdout, stderr } = await cluster.command(`token revoke ${leaving}`)
   assert.match(stdout, /^revoked (\w{12})\nit registered 2 instances:\nNAME.*\nsupport\/drafts .*\nsupport\/tickets /)
   const [, line] = /Run `rollcall (.*?)`/.exec(stderr)
