@@ -25,6 +25,7 @@ const up = (name: string, compose: Compose, world: World): Check => ({
   name,
   run: async () => {
     await compose.run(['up', '-d'], UP_MS)
+    world.followEvents()
     await world.settled()
   },
 })

@@ -18,14 +18,14 @@ interface Transition {
 export class Feeds {
   readonly #fallen: Transition[] = []
   readonly #ends = new AbortController()
-  readonly #following: Promise<void>[] = []
+  readonly #following = new Map<NodeName, Promise<void>>()
   #failure: { readonly error: unknown } | undefined
 
   follow(node: NodeName, url: string): void {
     const failed = (error: unknown): void => {
       this.#failure ??= { error }
     }
-    this.#following.push(this.#follow(node, url).catch(failed))
+    if (!this.#following.has(node)) this.#following.set(node, this.#follow(node, url).catch(failed))
   }
 
   /** Returns a description of each transition of these entities to inactive. Throws if an event stream failed. */
@@ -42,7 +42,7 @@ export class Feeds {
 
   async stop(): Promise<void> {
     this.#ends.abort()
-    await Promise.all(this.#following)
+    await Promise.all(this.#following.values())
   }
 
   async #follow(node: NodeName, url: string): Promise<void> {

@@ -19,7 +19,11 @@ export class World {
 
   constructor(compose: Compose) {
     this.compose = compose
-    for (const node of NODES) this.feeds.follow(node, compose.url(node))
+  }
+
+  /** Call it once the nodes are open, because a closed node ends an event stream for good. */
+  followEvents(): void {
+    for (const node of NODES) this.feeds.follow(node, this.compose.url(node))
   }
 
   get agents(): readonly Agent[] {
