@@ -1,7 +1,8 @@
 /** What `cluster init` writes and refuses, and a node that starts from such a folder. `npm run test:machines` runs the folders on Docker. */
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import fs, { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { test } from 'node:test'
 import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
 import { createCa, issue, pemOfKey } from '../../packages/cli/src/machines/certificates.ts'
@@ -129,6 +130,48 @@ test('a change of the certificates keeps the earlier CA trusted, and can be take
     assert.match(await init('--tls', desk.path('tls'), '--ca', desk.path('ca')), /ca.pem has changed/)
     assert.equal(read('ca.pem'), own + ca.chain)
   }))
+
+/** Runs `work` on a disk that is full after so many writes. A write that fails has emptied its file, as it does on a real disk. */
+const withRoomFor = async (t, writes, work) => {
+  let left = writes
+  const limited =
+    (write) =>
+    (file, ...rest) => {
+      if (left-- > 0) return write(file, ...rest)
+      if (typeof file === 'string') fs.closeSync(fs.openSync(file, 'w'))
+      throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
+    }
+  t.mock.method(fs, 'writeFileSync', limited(fs.writeFileSync))
+  t.mock.method(fs.promises, 'writeFile', limited(fs.promises.writeFile))
+  syncBuiltinESMExports()
+  return work().finally(() => {
+    t.mock.restoreAll()
+    syncBuiltinESMExports()
+  })
+}
+
+for (const isNew of [true, false])
+  test(`wherever a full disk ends ${isNew ? 'a new cluster' : 'a change of the certificates'}, the advice completes it`, (t) =>
+    atLaptop(async ({ desk, init, read }) => {
+      const ca = await createCa('company', Date.now())
+      const { chain, key } = await issue(ca, '*.example.org', Date.now())
+      writeFileSync(desk.path('tls'), chain + pemOfKey(key))
+      writeFileSync(desk.path('ca'), String(ca.chain))
+      const files = ['--tls', desk.path('tls'), '--ca', desk.path('ca')]
+      const words = ['cluster', 'init', desk.path('prod'), '--image', 'x', ...TWO, ...files]
+      for (let writes = 0; ; writes++) {
+        rmSync(desk.path('prod'), { recursive: true, force: true })
+        if (!isNew) await init(...TWO)
+        const own = isNew ? '' : read('ca.pem')
+        const first = await withRoomFor(t, writes, () => desk.call(words))
+        if (first.code === 0) return assert.ok(writes > 10)
+        assert.match(first.stderr, /no space left on device/)
+        const second = await desk.call(/Run `rollcall (.*)`/.exec(first.stderr)?.[1].split(' ') ?? words)
+        assert.equal(second.code, 0, second.stderr)
+        assert.deepEqual([read('ca.pem'), read('m2/config/tls.key')], [own + ca.chain, pemOfKey(key)])
+        if (!isNew) assert.match(first.stderr + second.stderr, /added a CA to ca.pem|ca.pem has changed/)
+      }
+    }))
 
 test('a machine that is gone leaves the invitations of the others, which would wait for it', () =>
   atLaptop(async ({ desk, init, read }) => {

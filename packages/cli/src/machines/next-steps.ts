@@ -21,7 +21,7 @@ const stepsOf = (folder: string, { machines, earlier, invited, adminToken }: Wri
       machines.toSorted((one, other) => Number(earlier.some(isAt(one))) - Number(earlier.some(isAt(other)))),
       ` && ${WAIT} || break`,
     ),
-    `If the cluster has yet to start, or to get a new key, leave out "&& ${WAIT} || break", and run that at the end.`,
+    `If a machine has yet to start, or to get a new key, leave out "&& ${WAIT} || break", and run that at the end.`,
   ]
 }
 

@@ -4,10 +4,10 @@
  */
 
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { HANDOVER_FILE, KEY_FILE } from '@rollcall/data'
-import { generateSeed, readInputFile, writeSecretFile } from '@rollcall/identity/node'
+import { generateSeed, readInputFile, replaceFileSync, writeSecretFile } from '@rollcall/identity/node'
 import {
   CLUSTER_KEY_FILE,
   type ClusterKey,
@@ -24,6 +24,7 @@ import { loadConfig } from '@rollcall/node/config'
 import { equalBytes, type HostPort, type NodeId, parseNodeId } from '@rollcall/protocol'
 import { withBackups } from '../local/backup-failure.ts'
 import { isAffirmed } from '../output/confirm.ts'
+import { shellQuote } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { type Admitted, admit } from './admit.ts'
@@ -114,7 +115,10 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   await writeSecretFile(join(folder, SETTINGS_FILE), NODE_TOML)
   if (isNew) await writeSecretFile(join(folder, 'policy.toml'), POLICY_TOML)
   if (tls.newCa) await replace(join(folder, CA_KEY_FILE), pemOfKey(tls.newCa.key))
-  if (tls.ca !== undefined) await writeFile(join(folder, CA_FILE), tls.ca)
+  if (tls.ca !== undefined) replaceFileSync(join(folder, CA_FILE), tls.ca)
+  // A later run cannot tell that any more.
+  if (tls.isCaChanged && !isNew)
+    context.changed(`added a CA to ${CA_FILE}, which people and watchers need before the machines`)
   if (adminToken !== undefined) await replace(join(folder, ADMIN_TOKEN_FILE), `${adminToken}\n`)
   const [first] = machines
   if (restore !== undefined && first !== undefined) {
@@ -130,7 +134,9 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
     throw error
   })
   context.changed(`saved ${join(folder, MACHINES_FILE)}`)
-  context.ifUnfinished(`Run \`rollcall cluster init ${folder}\` to write the rest, before you copy anything.`)
+  // Without the files in --tls, the machines that were not written would keep their earlier certificates.
+  const again = [folder, ...(choices.tls ?? []).flatMap((value) => ['--tls', value])].map(shellQuote).join(' ')
+  context.ifUnfinished(`Run \`rollcall cluster init ${again}\` to write the rest, before you copy anything.`)
 
   for (const gone of earlier.filter((one) => !machines.some(({ name }) => name === one.name)))
     await rm(join(folder, gone.name), { recursive: true, force: true })
