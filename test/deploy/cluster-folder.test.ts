@@ -119,7 +119,7 @@ test('a change of the certificates keeps the earlier CA trusted, and can be take
   atLaptop(async ({ desk, init, read, refuses }) => {
     await init(...TWO)
     const own = read('ca.pem')
-    await init('--tls', 'acme')
+    assert.match(await init('--tls', 'acme'), /open port 443 and 80 /)
     assert.doesNotMatch(read('m1/config/Caddyfile'), /acme_ca_root/)
     await init('--tls', 'own')
     const ca = await createCa('company', Date.now())

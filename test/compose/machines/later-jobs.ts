@@ -18,6 +18,7 @@ import { join } from 'node:path'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { output } from '../programs.ts'
 import { until } from '../view.ts'
+import { certificateJobs } from './certificates.ts'
 import { callAt, callsPass, PATIENCE_MS, THREE } from './first-day.ts'
 import { blocksOf } from './site.ts'
 
@@ -133,6 +134,7 @@ export const laterJobs = (world) => {
         await site.wipe('m4')
       },
     },
+    ...certificateJobs(world),
     {
       name: 'a machine is replaced, on the same hardware and on new',
       run: async () => {

@@ -1,7 +1,7 @@
 /**
  * Follows docs/production.md on a Docker engine.
  *
- *   npm run test:machines             everything, in about five minutes; needs root, nft and HAProxy
+ *   npm run test:machines             everything, in about five minutes; needs root, nft, HAProxy, Pebble and Caddy
  *   npm run test:machines -- first    only the start and the loss of each machine
  */
 import { startLedger } from '../../../packages/calls/test/nodes/support/ledger.ts'

@@ -66,7 +66,9 @@ export const folderViews = (context: Context, path: string, written: WrittenFold
         : []),
     ],
     notes: [
-      ...(isNew ? [`open port ${ports.join(' and ')} to clients, and ${MESH_PORT} between the machines`] : []),
+      ...(isNew || tls.isAcmeNew
+        ? [`open port ${ports.join(' and ')} to clients, and ${MESH_PORT} between the machines`]
+        : []),
       ...(isNew
         ? [`keep a copy of ${join(folder, 'cluster.key')}; nothing can replace a lost cluster without it`]
         : []),

@@ -126,8 +126,8 @@ const proxy = ({ machine, acme = '' }: MachinePlan): string => `  # Gets the cer
     pull_policy: if_not_present
     command: [caddy, run, --config, /settings/Caddyfile, --adapter, caddyfile]
     cap_add: [NET_BIND_SERVICE, DAC_OVERRIDE]
-    depends_on:
-      setup: { condition: service_completed_successfully }
+    # A node that has served TLS by itself must first give up the port.
+    depends_on: [node]
     environment:
       SITE: ${quoted(urlOf(machine))}
       ACME_DIRECTORY: ${quoted(acme)}

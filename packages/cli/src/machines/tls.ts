@@ -39,6 +39,8 @@ export interface Tls {
   readonly isCaChanged?: boolean
   /** Caddy must trust `ca` for the directory, in place of the public CAs. */
   readonly hasPrivateAcme?: boolean
+  /** This run has chosen another ACME directory, which must reach port 80. */
+  readonly isAcmeNew?: boolean
   /** Present if this run has created the CA. */
   readonly newCa?: Credentials | undefined
   /** By the name of the machine. Empty with ACME. */
@@ -83,7 +85,7 @@ export const planTls = async (
   const cas = [...savedCas, ...added]
   const trust = { tls, ca: cas.join('') || undefined, isCaChanged: added.length > 0 }
   const hasPrivateAcme = tls !== LETS_ENCRYPT && !cas.every(isOwnCa)
-  if (tls !== 'files') return { ...trust, hasPrivateAcme, credentials: new Map() }
+  if (tls !== 'files') return { ...trust, hasPrivateAcme, isAcmeNew: tls !== choice.before, credentials: new Map() }
   const given = readCredentials(choice.given)
   const credentialsOf = (place: Place): Credentials => {
     const found =
