@@ -56,8 +56,14 @@ test('C10g: the first node with the new key sends callers to the others, which i
 })
 
 test('C10f: with the second, the last node stops serving, and its watcher moves over', async () => {
+  const started = Promise.withResolvers()
+  ledger.answer = () => new Promise(() => started.resolve())
+  const running = callAt(c)
+  await started.promise
+  ledger.answer = undefined
   await b.handOver(key)
   await says(c, /most other nodes have a new cluster key/)
+  assert.match(await running, /most other nodes have a new cluster key.*the call may have run/)
   for (const at of [a, b]) await passesAt(at)
 })
 

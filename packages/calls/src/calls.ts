@@ -121,7 +121,14 @@ export class Calls {
     if (bytes > argumentsBytesMax + AROUND_BYTES_MAX) return TOO_LARGE
     const ending = endingOf(call)
     const stopTimer = clock.schedule(durationMsMax, () => ending.abort(TOO_LONG))
-    const stopWatching = authenticator.watchRevocation(call.caller, () => ending.abort(TOKEN_ENDED))
+    const stopWatching = authenticator.watchRevocation(call.caller, (rejection) =>
+      // A node that a new cluster key has left behind refuses tokens that are still valid at the others.
+      ending.abort(
+        rejection?.code === 'node_not_ready'
+          ? mayHaveRun('call_interrupted', `${rejection.message}; the call may have run`)
+          : TOKEN_ENDED,
+      ),
+    )
     const number = ++this.#lastNumber
     this.#open.set(number, [call, ending])
     metrics.gauge('tool_calls_open', this.#open.size)

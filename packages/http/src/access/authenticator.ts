@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import { ANONYMOUS, allows, type Clock, type Principal, writesFor } from '@rollcall/core'
-import { fail, type Result, withoutTeamKey } from '@rollcall/protocol'
+import { type Failure, fail, type Result, withoutTeamKey } from '@rollcall/protocol'
 import { URL_TOKEN_HEADER } from './url-token.ts'
 
 /** One kind of tokens. */
@@ -29,6 +29,9 @@ const UNSET_VARIABLE = fail(
 
 const RECHECK_MS = 1_000
 
+/** Gets the reason for which the token is now refused, if it is. */
+type OnEnd = (rejection?: Failure) => void
+
 /** Returns the token that a request has for the node. Zynd's clients send signatures in the same header. */
 export const tokenOf = ({ headers }: Pick<IncomingMessage, 'headers'>): string | undefined => {
   const inUrl = headers[URL_TOKEN_HEADER]
@@ -44,7 +47,7 @@ export class Authenticator {
   readonly #clock: Clock
   readonly #tokens = new WeakMap<Principal, string>()
   /** By token: the listeners, each with the principal that was admitted. */
-  readonly #watched = new Map<string, Map<() => void, Principal>>()
+  readonly #watched = new Map<string, Map<OnEnd, Principal>>()
   #cancelTimer: (() => void) | undefined
 
   constructor(init: { readonly sources: readonly TokenSource[]; readonly clock: Clock }) {
@@ -73,12 +76,12 @@ export class Authenticator {
    * Calls `onEnd` once, about a second after the token of the principal was revoked or expired. Returns a function that
    * cancels this. A principal without a valid token never ends.
    */
-  watch(principal: Principal, onEnd: () => void): () => void {
+  watch(principal: Principal, onEnd: OnEnd): () => void {
     const token = this.#tokens.get(principal)
     if (token === undefined) return () => {}
-    const listeners = this.#watched.get(token) ?? new Map<() => void, Principal>()
-    let waiting: (() => void) | undefined = onEnd
-    const listener = (): void => waiting?.()
+    const listeners = this.#watched.get(token) ?? new Map<OnEnd, Principal>()
+    let waiting: OnEnd | undefined = onEnd
+    const listener: OnEnd = (rejection) => waiting?.(rejection)
     this.#watched.set(token, listeners.set(listener, principal))
     this.#cancelTimer ??= this.#clock.schedule(RECHECK_MS, () => this.#recheck())
     return () => {
@@ -92,9 +95,9 @@ export class Authenticator {
   }
 
   /** For work that ends by itself. A login may expire every few minutes, and its client then has a new token. */
-  watchRevocation(principal: Principal, onEnd: () => void): () => void {
+  watchRevocation(principal: Principal, onEnd: OnEnd): () => void {
     const { expiresAtMs = Number.POSITIVE_INFINITY } = principal
-    return this.watch(principal, () => expiresAtMs > this.#clock.wallMs() && onEnd())
+    return this.watch(principal, (rejection) => expiresAtMs > this.#clock.wallMs() && onEnd(rejection))
   }
 
   /** Call it after a change of the policy. It also ends what a login has begun with a scope or a team that it no longer has. */
@@ -121,7 +124,7 @@ export class Authenticator {
     const ended = [...listeners].flatMap(([listener, before]) => (!isValid || isWeaker?.(before, now) ? listener : []))
     for (const listener of ended) listeners.delete(listener)
     if (listeners.size === 0) this.#watched.delete(token)
-    for (const listener of ended) listener()
+    for (const listener of ended) listener(now.rejection)
   }
 }
 
