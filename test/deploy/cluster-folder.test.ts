@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
 import { createCa, issue, pemOfKey } from '../../packages/cli/src/machines/certificates.ts'
 import { atDesk } from '../../packages/cli/test/command.ts'
+import { eventually } from '../access/policy-support.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 
 const TWO = ['--node', 'm1.example.org', '--node', 'm2.example.org']
@@ -208,7 +209,8 @@ test('C12: a node starts from its folder, and the context gives commands its CA,
     const tls = ['certificate_file=tls.pem', 'key_file=tls.key'].map(
       (one) => `http.tls_${one.replace('=', `=${desk.path('prod/192.0.2.1/config')}/`)}`,
     )
-    const options = { address: '127.0.0.1', data: desk.path('data'), http: `127.0.0.1:${port}`, mesh: '127.0.0.1:0' }
+    const mesh = `127.0.0.1:${await freePort()}`
+    const options = { address: '127.0.0.1', data: desk.path('data'), http: `127.0.0.1:${port}`, mesh }
     const invitation = parseInvitation(read('192.0.2.1/invitation.env').split('=')[1]).value
     const node = await startNode(loadConfig({ ...options, set: [...tls, 'log.level=error'] }, {}).config, {
       invitation,
@@ -219,6 +221,7 @@ test('C12: a node starts from its folder, and the context gives commands its CA,
       assert.equal(code, 0, stdout + stderr)
       return stdout.trim()
     }
+    const nodes = [node]
     try {
       await done('status --wait 1m')
       await done('team create payments')
@@ -255,7 +258,16 @@ test('C12: a node starts from its folder, and the context gives commands its CA,
       writeFileSync(desk.path('prod/cluster.key'), key)
       assert.match((await run(`cluster init ${prod} ${restore}`)).stderr, /If they are all lost, pass --yes/)
 
-      await done(`cluster rekey --out ${prod}`)
+      const joining = { invitation: parseInvitation(await done(`cluster invite -q --address ${mesh}`)).value }
+      const edge = { name: 'far', data: desk.path('edge'), http: '127.0.0.1:0', mesh: '127.0.0.1:0' }
+      nodes.push(
+        await startNode(loadConfig({ ...edge, set: ['node.mode=edge', 'log.level=error'] }, {}).config, joining),
+      )
+      await eventually('the edge node', () => node.registry.cluster.view().nodes.some(({ name }) => name === 'far'))
+      const [, handover] = /copy (\S+) into the data directory of each.*\n +\w+ +far, an edge node\n\w/.exec(
+        await done(`cluster rekey --out ${prod}`),
+      )
+      assert.ok(existsSync(handover))
       cpSync(desk.path('prod/before-new-key'), prod, { recursive: true })
       await init()
       await done('team token payments')
@@ -264,7 +276,7 @@ test('C12: a node starts from its folder, and the context gives commands its CA,
       await done(`context add prod https://127.0.0.1:${port} https://127.0.0.1:${await freePort()}`)
       assert.match((await run('ls')).stderr, /missing token/)
     } finally {
-      await node.stop()
+      for (const one of nodes) await one.stop()
     }
   }))
 

@@ -10,7 +10,7 @@ import { clusterKey, withKeyOrToken } from '../credentials/cluster-key.ts'
 import { withOwnKey } from '../credentials/cluster-tokens.ts'
 import { tokensIn, withoutComments } from '../credentials/token-text.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
-import { readMachines } from '../machines/machines-file.ts'
+import { type Machine, readMachines, shortPath } from '../machines/machines-file.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect, words } from '../program/options.ts'
@@ -215,12 +215,27 @@ const updateMachines = async (
   const path = await replaceKey(folder, key, review.clusterKey)
   context.changed(`replaced ${path}`)
   context.ifUnfinished(`Run \`rollcall cluster init ${folder}\` to write the rest.`)
-  const { human } = folderViews(context, folder, await writeFolder(context, folder, {}))
+  const written = await writeFolder(context, folder, {})
+  const { human } = folderViews(context, folder, written)
   return [
     `Replaced ${path} and the admin's token. Keep a copy of the new key. No node has changed yet.`,
     untilRestarts(options.stolen),
     ...human,
+    ...stepsForOthers(folder, written.machines, review),
     wayBack(folder),
+  ]
+}
+
+/** The loop over the machines does not reach a node that `cluster invite` has admitted, such as an edge node. */
+const stepsForOthers = (folder: string, machines: readonly Machine[], { items }: Review): readonly string[] => {
+  const others = items.filter(
+    ({ kind, id, isKept }) => kind === 'node' && isKept && !machines.some(({ nodeId }) => nodeId === id),
+  )
+  const [first] = machines
+  if (others.length === 0 || first === undefined) return []
+  return [
+    `These nodes have no folder here. After the loop and before the wait, copy ${shortPath(join(folder, first.name, 'config/handover'))} into the data directory of each, and restart it:`,
+    ...others.map(({ id, text }) => `  ${id}  ${text}`),
   ]
 }
 
