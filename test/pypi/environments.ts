@@ -17,6 +17,7 @@ export const ENVIRONMENTS: Readonly<Record<string, Environment>> = {
   // Includes the build backend, so that a failure of the build itself is not mistaken for a missing registry.
   client: { packages: ['cryptography', 'flit-core', 'websockets'] },
   'excel-mcp-server': { packages: ['excel-mcp-server'] },
+  fastapi: { packages: ['fastapi', 'python-multipart', 'uvicorn'] },
   fastmcp: { packages: ['fastmcp'] },
   // It requires a release of pydantic-core that has no wheel for Python 3.15.
   'hf-discover': { packages: ['hf-discover'], python: '3.14' },

@@ -62,6 +62,7 @@ const tryAddress = async (
 ): Promise<string> => {
   try {
     if (server.agent !== undefined) return await server.agent.as(identity).tryAddress(signal)
+    if (server.target.openapi !== undefined) return await server.apiChannel(identity).tryAddress(signal)
     const link = await server.open({ caller: WATCHER.caller, identity }, false, signal)
     const { tools = [] } = await listTools(link.client as McpClient, signal).finally(() => link.release())
     return `its server opens a session, and lists ${tools.length} tool${tools.length === 1 ? '' : 's'}`

@@ -37,12 +37,13 @@ import { permitOfAgent } from './own-address/permitted.ts'
 import { OwnDefinitions } from './own-definitions.ts'
 import { published } from './owners-secrets.ts'
 import { Pipeline, pinnedId } from './pipeline.ts'
+import { DOCUMENT_UNREAD } from './sessions/api-channel.ts'
 import { CalledServer } from './sessions/called-server.ts'
 import type { LocalServer } from './sessions/local-server.ts'
 import { allReleased, atMost, SessionPool } from './sessions/pool.ts'
 import { ANYBODY } from './skills/known-skills.ts'
 import { SkillReader } from './skills/skill-reader.ts'
-import type { ServedTarget, ServerDescription, WatcherCall } from './types.ts'
+import type { Api, ServedTarget, ServerDescription, WatcherCall } from './types.ts'
 
 /** What all instances of a watcher share. */
 export interface ServingHost extends Pick<FetcherOptions, 'transport'> {
@@ -57,6 +58,7 @@ export interface ServingHost extends Pick<FetcherOptions, 'transport'> {
 export interface ServerObserver {
   readonly localServer: LocalServer | undefined
   readonly dialect: McpDialect | undefined
+  readonly api: Api | undefined
   readSoon(): void
   /** Also reads a server that is to be read only once. */
   readAgain(): void
@@ -244,9 +246,10 @@ export class ServedInstance {
     return this.#entry.hasPrivateTools() ? PRIVATE_TOOLS : (target as OfferedTarget)
   }
 
-  #trouble({ isCallableByDefault }: OfferedTarget): string | undefined {
+  #trouble({ isCallableByDefault, openapi }: OfferedTarget): string | undefined {
     const trouble = this.#isStopped ? 'the instance is stopping' : this.#entry.trouble()
     if (trouble !== undefined) return trouble
+    if (openapi && this.#entry.observer().api === undefined) return DOCUMENT_UNREAD
     if (this.#entry.hasPrivateTools() === undefined) return 'its tools have not been read yet'
     // It could turn out to be an agent, for which defaults do not count.
     const isUnknown = isCallableByDefault === true && !this.#entry.description().isMcp
@@ -273,6 +276,7 @@ export class ServedInstance {
       local: observer.localServer,
       common: () => this.#accounts.common,
       agent: isAgent ? new CalledAgent(this.#entry, this.#tasks) : undefined,
+      api: () => observer.api,
       dialect: () => observer.dialect,
       onToolsChanged: () => observer.readSoon(),
     })

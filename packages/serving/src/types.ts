@@ -1,6 +1,6 @@
 /** The published declarations of the watcher refer to these, so they need no types of Node.js. */
 import type { EntityFields } from '@rollcall/client'
-import type { Callable, JsonObject } from '@rollcall/protocol'
+import type { Callable, JsonObject, Member, Tool } from '@rollcall/protocol'
 import type { Environment, HeaderMap, Pod } from '@rollcall/upstream/types'
 
 /** The part of a watcher's `Target` that concerns calls. Its fields are explained there. */
@@ -21,6 +21,7 @@ export interface ServedTarget {
   readonly isCallableByDefault?: boolean | undefined
   readonly isShared?: boolean | undefined
   readonly check?: { readonly url: string } | 'none' | undefined
+  readonly openapi?: object | undefined
   readonly headers: HeaderMap
   readonly forCallers?: ForCallers | undefined
   readonly oauth?: OAuthOptions | undefined
@@ -60,6 +61,30 @@ export interface Agent {
   readonly streams: boolean
   /** The key with which one of Zynd's agents lists itself. */
   readonly zyndKey: string | undefined
+}
+
+export interface ApiRequest {
+  readonly method: string
+  /** Encoded, and below the base URL of the API. */
+  readonly path: string
+  readonly query: string
+  readonly headers: HeaderMap
+  readonly body: string | undefined
+}
+
+/** An HTTP API, with the operations that its owner has chosen from its OpenAPI document. */
+export interface Api {
+  readonly name: string | undefined
+  readonly description: string | undefined
+  readonly version: string | undefined
+  readonly tools: readonly Tool[]
+  /** Returns undefined if it has no such tool. @param values the JSON text of the arguments. @throws Refused */
+  requestOf(tool: string, values: string | undefined): ApiRequest | undefined
+  /** Returns the members of the tool's result. @param clean takes secrets out of an error, which may quote the request. */
+  resultOf(
+    answer: Pick<Response, 'status' | 'headers'> & { readonly bytes: Uint8Array },
+    clean: (text: string) => string,
+  ): readonly Member[]
 }
 
 /** What the server has said about itself. */

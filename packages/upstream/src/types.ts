@@ -26,4 +26,6 @@ export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined
   /** Is reached without a proxy. */
   readonly internalHost?: string | undefined
+  /** Which redirects are followed. The others are returned. Default: all. */
+  readonly follows?: 'nothing' | 'same origin' | undefined
 }

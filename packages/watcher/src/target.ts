@@ -62,6 +62,8 @@ export interface Target {
   /** The address has a path or query that the public URL lacks, which is taken for a login. */
   readonly isSecretUrl?: boolean | undefined
   readonly protocol?: Kind | undefined
+  /** Present for an HTTP API whose operations are tools. */
+  readonly openapi?: OpenApi | undefined
   /** The server is only checked. Nothing that it says about itself is registered. */
   readonly isUnread?: boolean | undefined
   /** Undefined: the check follows from the detection. */
@@ -92,6 +94,15 @@ export interface Target {
   readonly optionNames: OptionNames
   /** Present for an entity that reports on itself, with a key of its own. */
   readonly self?: Self | undefined
+}
+
+export interface OpenApi {
+  /** `authorization` is the login that the URL had. */
+  readonly document: { readonly file: string } | { readonly url: string; readonly authorization: string | undefined }
+  /** Names and patterns. Undefined for an API that is not callable, whose operations are all registered. */
+  readonly operations: readonly string[] | undefined
+  /** The names of what the entry sends with each request. */
+  readonly reserved: { readonly headers: readonly string[]; readonly query: readonly string[] }
 }
 
 export interface Scope {

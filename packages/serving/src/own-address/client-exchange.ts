@@ -83,7 +83,11 @@ export class ClientExchange implements Exchange {
   }
 
   async fingerprintIn({ listed }: Session): Promise<string | undefined> {
-    return listed?.get(calledTool(this.#message) ?? '')
+    const { server, envelope } = this.#request
+    const name = calledTool(this.#message) ?? ''
+    // A call of an API follows its latest document, whatever the client has listed.
+    const operation = envelope.permit && server.api?.tools.find((tool) => tool.name === name)
+    return operation ? fingerprintOf(operation, server.target.secrets) : listed?.get(name)
   }
 
   async send(session: Session, link: Link, ending: AbortController): Promise<Served> {

@@ -24,7 +24,8 @@ import { AgentChannel } from '../agents/agent-channel.ts'
 import type { CalledAgent } from '../agents/called-agent.ts'
 import type { Access } from '../logins/access.ts'
 import type { Credential } from '../logins/credential.ts'
-import type { ServedTarget } from '../types.ts'
+import type { Api, ServedTarget } from '../types.ts'
+import { ApiChannel } from './api-channel.ts'
 import type { LocalServer } from './local-server.ts'
 
 /** What one caller holds at the server. */
@@ -48,6 +49,8 @@ export interface CalledServerInit extends Pick<FetcherOptions, 'transport'> {
   pods(): readonly Pod[]
   readonly local: LocalServer | undefined
   readonly agent: CalledAgent | undefined
+  /** Of a target with an OpenAPI document, once that has been read. */
+  api(): Api | undefined
   /** For the session that all callers share. */
   common(): Access | undefined
   dialect(): McpDialect | undefined
@@ -94,6 +97,11 @@ export class CalledServer {
     return this.target.timeoutMs ?? TIMEOUT_MS
   }
 
+  /** As of now. A changed document makes a new one. */
+  get api(): Api | undefined {
+    return this.#init.api()
+  }
+
   get isPipe(): boolean {
     return this.local !== undefined || this.#init.dialect() === 'sse'
   }
@@ -116,6 +124,12 @@ export class CalledServer {
     return { channel: client.channel, client, release: () => client.channel.close() }
   }
 
+  /** For a target with an OpenAPI document. */
+  apiChannel(identity: Identity | undefined): ApiChannel {
+    const fetcher = this.#fetcher({ identity, follows: 'nothing' })
+    return new ApiChannel({ target: this.target, fetcher, identity, api: this.#init.api })
+  }
+
   stop(): void {
     this.#stop.abort(new EndpointFault('is stopping'))
   }
@@ -123,12 +137,18 @@ export class CalledServer {
   async #channel({ caller, identity }: Visitor): Promise<Channel> {
     if (this.agent !== undefined) return new AgentChannel(this.agent.as(identity), caller)
     if (this.local !== undefined) return this.local.connect(identity)
-    const [{ address = '', headers, internalHost }, pods] = [this.target, this.#init.pods()]
+    if (this.target.openapi !== undefined) return this.apiChannel(identity)
+    const pods = this.#init.pods()
     // A Service of Kubernetes sends each connection to another pod, and only one of them knows the session.
     const pod = this.#init.dialect() === 'stateless' ? undefined : pods[randomInt(Math.max(1, pods.length))]
-    const fetcher = new Fetcher(address, { headers, identity, internalHost, pod, transport: this.#init.transport })
+    const fetcher = this.#fetcher({ identity, pod })
     if (this.isPipe) return new PipeChannel((listener) => ssePipe(fetcher, listener))
     return new HttpChannel(fetcher, undefined, (message) => isToolsChange(message) && this.onToolsChanged())
+  }
+
+  #fetcher(options: FetcherOptions): Fetcher {
+    const { address = '', headers, internalHost } = this.target
+    return new Fetcher(address, { headers, internalHost, transport: this.#init.transport, ...options })
   }
 
   #greeted(caller: Visitor, prefersStateless: boolean, stop: AbortSignal): Promise<McpClient> {

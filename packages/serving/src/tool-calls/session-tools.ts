@@ -5,6 +5,7 @@ import type { McpClient } from '@rollcall/upstream'
 import { following, isToolsChange, listTools, untilAborted, withoutSecrets } from '@rollcall/upstream'
 import type { Admitted } from '../exchange.ts'
 import type { CalledServer } from '../sessions/called-server.ts'
+import type { Api } from '../types.ts'
 
 /** Not every server announces a change. */
 const FRESH_MS = 10_000
@@ -19,6 +20,8 @@ export interface SessionTool {
 
 interface List {
   readonly reading: Promise<readonly Tool[]>
+  /** A call of an API follows its latest document, so a list from an earlier one is of no use. */
+  readonly api: Api | undefined
   readonly known: Map<string, SessionTool>
   /** Undefined while it is being read. */
   read?: { readonly tools: readonly Tool[]; readonly atMs: number }
@@ -51,7 +54,7 @@ export class SessionTools {
   async find(name: string, expected: readonly unknown[], signal: AbortSignal): Promise<SessionTool | undefined> {
     const kept = this.#list
     if (kept?.read !== undefined) {
-      const isFresh = this.#server.clock.monotonicMs() - kept.read.atMs < FRESH_MS
+      const isFresh = this.#server.clock.monotonicMs() - kept.read.atMs < FRESH_MS && kept.api === this.#server.api
       const tool = isFresh ? this.#findIn(kept, name) : undefined
       if (tool !== undefined && expected.includes(tool.fingerprint)) return tool
     }
@@ -74,7 +77,7 @@ export class SessionTools {
   }
 
   #newList(): List {
-    const list: List = { reading: this.#read(), known: new Map() }
+    const list: List = { reading: this.#read(), api: this.#server.api, known: new Map() }
     list.reading.then(
       (tools) => (list.read = { tools, atMs: this.#server.clock.monotonicMs() }),
       () => (this.#list = this.#list === list ? undefined : this.#list),

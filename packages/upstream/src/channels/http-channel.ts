@@ -42,19 +42,27 @@ export class LoginRefused extends EndpointFault {
 }
 
 /** Sends one request. Rejects with `Unreachable` if no connection came about. */
-export const sendOnce = async <Answer extends HttpAnswer>(
+export const reach = <Answer extends HttpAnswer>(
   fetcher: HttpEndpoint<Answer>,
   url: string,
   init: PlainRequest,
   how?: How,
 ): Promise<Answer> => {
   let isConnected = false
-  const response = await fetcher
-    .sendPlain(url, init, { onConnect: () => (isConnected = true), ...how })
-    .catch((error: unknown) => {
-      if (error instanceof Refused) throw error
-      throw isConnected || init.signal?.aborted ? error : new Unreachable(`is unreachable: ${networkReason(error)}`)
-    })
+  return fetcher.sendPlain(url, init, { onConnect: () => (isConnected = true), ...how }).catch((error: unknown) => {
+    if (error instanceof Refused) throw error
+    throw isConnected || init.signal?.aborted ? error : new Unreachable(`is unreachable: ${networkReason(error)}`)
+  })
+}
+
+/** Like `reach`, but also rejects with `LoginRefused`. */
+export const sendOnce = async <Answer extends HttpAnswer>(
+  fetcher: HttpEndpoint<Answer>,
+  url: string,
+  init: PlainRequest,
+  how?: How,
+): Promise<Answer> => {
+  const response = await reach(fetcher, url, init, how)
   if (!asksForLogin(response.status)) return response
   response.discard()
   // A tool may pass on the status of an API behind it, after part of its work.

@@ -33,7 +33,7 @@ const isShallow = (value: unknown, levels: number): boolean =>
   value === null ||
   (levels > 0 && Object.values(value).every((member) => isShallow(member, levels - 1)))
 
-const isStorable = (tool: Tool): boolean => isShallow(tool, TOOL_DEPTH_MAX) && isWellFormedJson(tool)
+export const isStorable = (tool: Tool): boolean => isShallow(tool, TOOL_DEPTH_MAX) && isWellFormedJson(tool)
 
 /** Leaves out only the members that no record can hold. */
 const storablePart = (tool: Tool): Tool =>

@@ -117,6 +117,8 @@ export class Fetcher {
       if (response.status === 401 && headers['mcp-session-id']) await throwIfAboutSession(response)
       const next = redirectOf(response, at)
       if (next === undefined || (how.staysWithinSite && !isSameSite(start, next))) return response
+      const { follows } = this.#options
+      if (follows === 'nothing' || (follows === 'same origin' && next.origin !== start.origin)) return response
       response.discard()
       await cookies.keep(at, headers, response)
       at = next

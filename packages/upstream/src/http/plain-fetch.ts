@@ -99,6 +99,18 @@ export const wholeText = async (response: Pick<PlainResponse, 'text'>, max: numb
   return text
 }
 
+/** @throws TooMuch */
+export const wholeBytes = async ({ body }: Response, max: number): Promise<Uint8Array> => {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of body ?? []) {
+    bytes += chunk.length
+    if (bytes > max) throw tooMuch(max)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
 export type PlainRequest = Pick<HttpRequest, 'method' | 'headers' | 'body' | 'signal'>
 
 /** A body must be a text. */

@@ -27,7 +27,8 @@ export const adviceOnReading = (detection: Detection, target: Target): string | 
     return `its root answers 404, which shows only that a server listens; for a better check, set ${check}`
   if (outcome === 'needs_login' && target.callable?.login !== undefined) return warning ?? detection.problem
   if (outcome === 'needs_login' && hasLogin(target)) return adviceOnCheck(detection, target)
-  if (outcome === 'needs_login' && target.protocol !== 'http') return `${cause}; to have its tools read, set ${headers}`
+  if (outcome === 'needs_login' && (target.protocol !== 'http' || target.openapi))
+    return `${cause}; to have its tools read, set ${headers}`
   if (status === 404 && target.check === undefined)
     return `${cause}; for another path, set ${path}, or to check something else, set ${check}`
   return warning

@@ -48,6 +48,8 @@ export class Entry {
   /** Present once the registry has it as callable. */
   #calls: ServedInstance | undefined
   #hasPrivateTools: boolean | undefined
+  /** Of the latest reading that had any to give. */
+  #notes: readonly string[] = []
   /** The record has tools. */
   #hasTools = false
   #obstacles = new Obstacles()
@@ -217,6 +219,9 @@ export class Entry {
     this.#note('start', target.command && adviceOnStart(detection, variables, target.optionNames.env))
     this.#isReady ||= target.fields.name === undefined && (isAlive(detection) || kind !== undefined)
     if (!isAlive(detection)) return
+    for (const note of detection.notes ?? [])
+      if (!this.#notes.includes(note)) this.#emit('problem', withoutOwnersSecrets(note, target))
+    this.#notes = detection.notes ?? this.#notes
     if (tools !== undefined) this.#hasPrivateTools = detection.hasPrivateTools === true
     this.#note('offer', adviceOnOffer(detection, target))
     if (target.isUnread === true) return

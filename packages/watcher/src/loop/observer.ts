@@ -1,9 +1,10 @@
 /** Visits one target again and again: checks it, and reads its description when that is due. It knows no registry. */
 import { backoffCeilingMs, type McpDialect, pause } from '@rollcall/client'
-import type { ServerLogins } from '@rollcall/serving'
+import type { Api, ServerLogins } from '@rollcall/serving'
 import { dependsOnCaller, WatcherAccess } from '@rollcall/serving'
 import { withoutSecrets } from '@rollcall/upstream'
 import { readWithLogin } from '../logins/reading.ts'
+import { ApiProbe } from '../probes/api-probe.ts'
 import { check } from '../probes/check.ts'
 import { ANSWERS } from '../probes/requests.ts'
 import { type StdioOptions, StdioServer } from '../probes/stdio.ts'
@@ -55,6 +56,7 @@ export const observedPart = (target: Target): string => {
     String(refreshMs),
     target.forCallers,
     target.callable?.login,
+    target.openapi,
   ]
   return JSON.stringify([...reading, check, timeoutMs, command && callersOf(target)])
 }
@@ -94,7 +96,9 @@ export class Observer {
     this.#shared = shared
     this.#verdict = verdict
     this.#listener = listener
-    this.#times = new ReadingTimes(shared.clock, target.refreshMs, shared.defaults.refreshMs)
+    const { refreshMs } = shared.defaults
+    // Unlike other plain servers, an API has tools that may change.
+    this.#times = new ReadingTimes(shared.clock, target.refreshMs ?? (target.openapi && refreshMs), refreshMs)
     if (verdict.isUp === false) this.#times.onFailure()
     this.#probe = this.#probeOf(target)
     this.#running = Promise.resolve(after).then(() => this.#run())
@@ -122,6 +126,11 @@ export class Observer {
   /** Of a server over HTTP, once it has been read. */
   get dialect(): McpDialect | undefined {
     return this.#probe instanceof UrlProbe ? this.#probe.dialect : undefined
+  }
+
+  /** Of an API, once its OpenAPI document has been read. */
+  get api(): Api | undefined {
+    return this.#probe instanceof ApiProbe ? this.#probe.api : undefined
   }
 
   readSoon(): void {
@@ -176,15 +185,25 @@ export class Observer {
         cwd: target.cwd,
         secrets: target.secrets,
       })
-    if (address === undefined || ((protocol === 'http' || isUnread) && check !== undefined)) return undefined
-    return new UrlProbe(address, {
-      kind: protocol,
+    const requests = {
       headers,
       identity: this.#identity,
       internalHost: target.internalHost,
+      timeoutMs: this.#timeoutMs,
+    }
+    if (address !== undefined && target.openapi !== undefined)
+      return new ApiProbe(address, target.openapi, {
+        ...requests,
+        hasOwnCheck: check !== undefined,
+        // Also a document that is to be read once needs one reading that succeeds.
+        onChange: () => (this.api === undefined ? this.readAgain() : this.readSoon()),
+      })
+    if (address === undefined || ((protocol === 'http' || isUnread) && check !== undefined)) return undefined
+    return new UrlProbe(address, {
+      ...requests,
+      kind: protocol,
       isSecretUrl,
       publishesPrivateTools,
-      timeoutMs: this.#timeoutMs,
       guessesPath: check === undefined,
       // A stream would keep a person's session open, also after they have disconnected.
       streams:
@@ -244,7 +263,7 @@ export class Observer {
     const isDue = times.dueInMs === 0 || (times.isOutdated && this.#verdict.failures === 0)
     if (probe === undefined || this.#reading !== undefined) return
     if (isDue) await this.#besideChecks(this.#read(probe, signal), signal)
-    else if (this.#target.callable !== undefined && times.wasRead && this.#verdict.failures === 0)
+    else if ((this.#target.callable ?? this.#target.openapi) && times.wasRead && this.#verdict.failures === 0)
       await this.#besideChecks(this.#checkForCallers(probe, signal), signal)
   }
 

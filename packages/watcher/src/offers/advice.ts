@@ -8,7 +8,7 @@ import { NOT_CALLED, obstacleOfAgent } from './offer.ts'
 
 export const adviceOnOffer = ({ kind, tools, agent }: Detection, target: Target): string | undefined => {
   const { callable } = target
-  if (callable === undefined || kind === undefined) return undefined
+  if (callable === undefined || kind === undefined || target.openapi !== undefined) return undefined
   if (kind === 'a2a') return agent && adviceOnAgent(agent, target)
   if (kind !== 'mcp') return `callable has no effect: ${NOT_CALLED}`
   const unknown = tools && callable.tools?.find((offered) => !tools.some(({ name }) => name === offered))

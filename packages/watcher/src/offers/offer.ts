@@ -62,7 +62,8 @@ export const offeredFields = (target: Target, described: Described): EntityField
   const { fields, isWhole, agent } = described
   if (target.callable === undefined) return {}
   const { same_as: proof, ...callable }: Callable = { ...target.callable, envelope: true }
-  if (agent === undefined) return { callable: !isWhole || typeof fields.transport === 'string' ? callable : null }
+  const takesCalls = !isWhole || typeof fields.transport === 'string' || target.openapi !== undefined
+  if (agent === undefined) return { callable: takesCalls ? callable : null }
   const { resources: _resources, roots: _roots, ...offer } = callable
   if (obstacleOfAgent(target, agent) !== undefined) return { callable: null }
   const isSame = proof !== undefined && proof.public_key === agent.zyndKey
@@ -71,7 +72,7 @@ export const offeredFields = (target: Target, described: Described): EntityField
 
 const obstacleOf = (target: Target, places: readonly string[]): string | undefined => {
   const { team, address, command, protocol, down } = target
-  if (protocol === 'http') return NOT_CALLED
+  if (protocol === 'http' && target.openapi === undefined) return NOT_CALLED
   if (target.isUnread === true) return 'detection is off, so its tools are not read'
   const ofAgent = protocol === 'a2a' ? obstacleOfAgent(target) : undefined
   if (ofAgent !== undefined) return ofAgent

@@ -67,6 +67,8 @@ export interface Detection extends CheckResult {
   readonly hasPrivateTools?: boolean | undefined
   /** What a living endpoint did not tell, and why. For the log and the health data. */
   readonly problem?: string | undefined
+  /** Lines for the log of its owner, such as the operations that are left out. They are not published. */
+  readonly notes?: readonly string[] | undefined
   /** Earlier processes of a local server still serve their callers, but no new one starts. */
   readonly failsToStart?: boolean | undefined
   /** The URL itself answers 404, and this path below it stands in for it. `/`: neither does, and any answer counts. */

@@ -3,7 +3,7 @@
  * Only version 4 of js-yaml reports each value as it reads (decision 036).
  */
 import { load, type State, YAMLException } from 'js-yaml'
-import { EXCESS, FILE_LIMITS, TextError } from './file-limits.ts'
+import { EXCESS, expandsBeyond, FILE_LIMITS, TextError } from './file-limits.ts'
 import { detached, isCollection, SCHEMA } from './yaml-scalars.ts'
 
 /** Stands for the quotes and separators of a value, so that empty ones count too. */
@@ -47,6 +47,7 @@ export class BoundedYaml {
   /** Has the scalars of `SCHEMA`. */
   readonly top: unknown
   readonly #text: string
+  readonly #memberCharsMax: number
   readonly #hasStandIns: boolean
   readonly #open: Frame[] = []
   /** Holds lists and mappings that have an anchor, and those down to the level of a service. */
@@ -55,9 +56,10 @@ export class BoundedYaml {
   #collections = 0
   #documents = 0
 
-  /** @throws TextError */
-  constructor(text: string) {
+  /** @param memberCharsMax for each value two levels below the top, such as a service. @throws TextError */
+  constructor(text: string, memberCharsMax: number = FILE_LIMITS.memberCharsMax) {
     checkLines(text)
+    this.#memberCharsMax = memberCharsMax
     this.#text = text.replace(/^\ufeff/, '').replace(CONTROL, (char) => moved(char, 0xf700))
     this.#hasStandIns = !text.endsWith(this.#text)
     const options = {
@@ -128,7 +130,8 @@ export class BoundedYaml {
     if (frame.last !== state.result && ++this.#values > FILE_LIMITS.valuesMax) throw refuse(EXCESS.valuesMax)
     if (parent.level + depth >= FILE_LIMITS.depthMax) throw refuse(EXCESS.depthMax)
     if (parent.chars > FILE_LIMITS.expandedCharsMax) throw refuse(EXCESS.expandedCharsMax)
-    if (parent.level >= SERVICE_LEVEL && parent.chars > FILE_LIMITS.memberCharsMax) throw refuse(EXCESS.memberCharsMax)
+    if (parent.level >= SERVICE_LEVEL && parent.chars > this.#memberCharsMax)
+      throw refuse(expandsBeyond(this.#memberCharsMax))
   }
 
   #sizeAt(frame: Frame, { result, kind, position, anchor }: Closing): Size {

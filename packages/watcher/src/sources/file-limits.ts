@@ -23,6 +23,8 @@ export const FILE_LIMITS = {
 
 const counted = (number: number): string => String(number).replace(/\B(?=(?:\d{3})+$)/g, ',')
 
+export const expandsBeyond = (chars: number): string => `a value expands to more than ${chars / MIB} MiB`
+
 /** What to say about a file beyond each limit. */
 export const EXCESS: Readonly<Record<keyof typeof FILE_LIMITS, string>> = {
   fileBytesMax: `larger than ${FILE_LIMITS.fileBytesMax / MIB} MiB`,
@@ -33,7 +35,7 @@ export const EXCESS: Readonly<Record<keyof typeof FILE_LIMITS, string>> = {
   collectionsMax: `more than ${counted(FILE_LIMITS.collectionsMax)} lists and mappings`,
   copiesMax: `anchors or defaults copy more than ${counted(FILE_LIMITS.copiesMax)} keys`,
   expandedCharsMax: `the file expands to more than ${FILE_LIMITS.expandedCharsMax / MIB} MiB`,
-  memberCharsMax: `a value expands to more than ${FILE_LIMITS.memberCharsMax / MIB} MiB`,
+  memberCharsMax: expandsBeyond(FILE_LIMITS.memberCharsMax),
 }
 
 /** Why a text is refused, and where. */

@@ -9,8 +9,8 @@ export const idleMembers = (
   target: Omit<Target, 'warnings'>,
   { nameOf, knowsStarts }: Spelling,
 ): readonly string[] => {
-  const { address, protocol, check, isSecretUrl, headers, command, isUnread } = target
-  const isRead = (address ?? command) !== undefined && protocol !== 'http' && !isUnread
+  const { address, protocol, check, isSecretUrl, headers, command, isUnread, openapi } = target
+  const isRead = (address ?? command) !== undefined && (protocol !== 'http' || openapi !== undefined) && !isUnread
   const isAsked = isRead || (check === undefined ? (address ?? command) !== undefined : check !== 'none')
   const sendsRequests = isRead || (isAsked && (typeof check !== 'object' || check.kind !== 'tcp'))
   const hasLogin = isSecretUrl === true || Object.keys(own.headers ?? headers).length > 0
@@ -31,7 +31,7 @@ export const idleMembers = (
         : target.isShared === true && 'the service is shared',
     refresh: !isRead && unread,
     private_tools: isRead
-      ? (protocol === 'a2a' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')
+      ? ((protocol ?? 'mcp') !== 'mcp' && 'only MCP has private tools') || (!hasLogin && 'the service has no login')
       : unread,
     check:
       command !== undefined

@@ -31,12 +31,13 @@ export const parseFileService = (
   if (command === null) {
     const idle = MEMBERS.find((member) => own[member] !== undefined)
     if (idle !== undefined) throw new ServiceError(idle, `${idle} needs a command`)
-    return parseService(rest, environment, { ...context, own, spelling })
+    return parseService(rest, environment, { ...context, own, spelling, folder: place.folder })
   }
   const remote = ['url', 'connect'].find((member) => rest[member] !== undefined)
   if (remote !== undefined) throw new ServiceError(remote, `a service has a command or a ${remote}, not both`)
   const program = programOf(written, place)
   const local = { ...rest, transport: 'stdio', protocol: 'mcp' }
+  if (rest.openapi) throw new ServiceError('openapi', 'a service has a command or openapi, not both')
   if (mayStart) return parseService(local, environment, { own, spelling, program })
   const target = parseService(local, environment, { own: {}, spelling })
   return { ...target, callable: undefined, warnings: ['its command runs only if the watcher has --start'] }

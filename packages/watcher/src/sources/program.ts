@@ -14,6 +14,8 @@ export interface ServiceOptions {
   readonly id?: string
   readonly team?: string
   readonly protocol?: 'mcp' | 'a2a' | 'http'
+  /** A URL, or a path at the server. It cannot name a file. */
+  readonly openapi?: string
   readonly detect?: boolean
   readonly check?: string
   readonly headers?: Readonly<Record<string, string>>

@@ -25,6 +25,7 @@ import { checkOf } from './check.ts'
 import { LOGIN_MEMBERS, withCallerValues, withLogin } from './for-callers.ts'
 import { idleMembers } from './idle-members.ts'
 import { Members, ServiceError, switchIn } from './members.ts'
+import { documentIn, withDocument } from './openapi.ts'
 
 export { ServiceError }
 
@@ -63,6 +64,7 @@ const MEMBERS: readonly string[] = [
     'url',
     'connect',
     'protocol',
+    'openapi',
     'detect',
     'check',
     'headers',
@@ -91,6 +93,8 @@ export interface ServiceContext {
   readonly program?: Partial<Target>
   /** False for an instance that is registered already, and may have no URL. */
   readonly needsUrl?: boolean
+  /** Start of relative paths. Without it, the service cannot name a file. */
+  readonly folder?: string
 }
 
 /**
@@ -100,7 +104,7 @@ export interface ServiceContext {
 export const parseService = (
   written: JsonObject,
   environment: Environment | undefined,
-  { spelling = IN_FILE, own = written, program, needsUrl = true }: ServiceContext = {},
+  { spelling = IN_FILE, own = written, program, needsUrl = true, folder }: ServiceContext = {},
 ): Target => {
   const entry = new Members(written, environment, spelling.variablePrefix ?? '')
   const unknown = Object.keys(written).find((member) => !MEMBERS.includes(member) && !member.startsWith('x-'))
@@ -132,7 +136,8 @@ export const parseService = (
     typeof check === 'object' && checked !== undefined && checked.authorization !== server?.authorization
   const checkHeaders = hasOwnHeaders ? withLoginOf(checked, given) : undefined
   const { fields, places } = withOpenUrls(fieldsOf(entry, { name, id, url: url?.open, protocol }))
-  const addresses = [server, checked].flatMap((one) => one ?? [])
+  const document = documentIn(entry, server, folder)
+  const addresses = [server, checked, document].flatMap((one) => (one !== undefined && 'whole' in one ? one : []))
   const keys = [headers, checkHeaders ?? {}].flatMap((sent) =>
     likelyKeys(
       addresses.map(({ whole }) => whole),
@@ -174,8 +179,10 @@ export const parseService = (
     ...places.map((place) => `${place} looks like a secret, and is not published`),
     ...doubtAbout(entry, url, spelling),
   ]
-  const warnings = [...unset, ...bare, ...hidden, ...idleMembers(own, target, spelling)]
-  return withLogin(withCallerValues({ ...target, warnings }), entry, own, spelling.nameOf)
+  const plain = { ...target, warnings: [...unset, ...bare, ...hidden] }
+  const whole = document === undefined ? plain : withDocument(plain, document, entry, own)
+  const warnings = [...whole.warnings, ...idleMembers(own, whole, spelling)]
+  return withLogin(withCallerValues({ ...whole, warnings }), entry, own, spelling.nameOf)
 }
 
 const valid = (field: ProfileField, value: Json, member: string = field): Json => {

@@ -89,7 +89,7 @@ const withTexts = (value: Mapping): Json =>
     : Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, textOf(inner)]))
 
 /** Changes the value itself, because a copy would expand its aliases. */
-const setTypes = (value: Mapping): void => {
+export const setTypes = (value: Mapping): void => {
   for (const [key, inner] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
     if (inner instanceof Literal) value[key] = inner.typed()
     else if (isCollection(inner)) setTypes(inner)

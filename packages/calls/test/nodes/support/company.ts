@@ -61,7 +61,7 @@ export const company = async (settings = ['access.read=token'], cluster = new Lo
       const problems = []
       let listener = null
       const inFile = { folder: cluster.folder, environment: {}, mayStart: true }
-      const read = (one) => (one.command ? parseFileService(one, one, inFile) : targetOf(one))
+      const read = (one) => (one.command || one.openapi ? parseFileService(one, one, inFile) : targetOf(one))
       const want = (all) =>
         listener?.want(all.map(({ place, pods, ...one }) => ({ ...read({ interval: '24h', ...one }), place, pods })))
       const source = {
