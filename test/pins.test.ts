@@ -22,8 +22,3 @@ test('.ci/run installs each older Python that an environment needs', () => {
   const older = new Set(names.map(pythonOf).filter((version) => version !== PYTHON))
   assert.deepEqual(new Set(/^older_pythons=\((.*)\)$/m.exec(read('.ci/run'))[1].split(' ')), older)
 })
-
-test('the recipe for FastMCP names the release that the tests run', () => {
-  const [, pin] = /`pip install (.+?)`/.exec(read('docs/recipes.md'))
-  assert.ok(readFileSync(lockOf('fastmcp'), 'utf8').split('\n').includes(pin), `docs/recipes.md names ${pin}`)
-})

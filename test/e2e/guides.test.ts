@@ -1,5 +1,5 @@
 /**
- * Follows the guides for a team and a developer, and both recipes, on one node. Only addresses and paths differ. Each test builds on
+ * Follows the guides for a team and a developer, that for an HTTP API and the recipe, on one node. Only addresses and paths differ. Each test builds on
  * the earlier ones. company.test.ts follows the guide for an operator.
  */
 import assert from 'node:assert/strict'
@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { parse } from 'smol-toml'
 import { startEntry } from '../../packages/calls/test/nodes/support/bridged.ts'
@@ -15,7 +15,6 @@ import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
-import { pypiProgram } from '../pypi/install.ts'
 import { freePort } from './support/free-port.ts'
 import { Machine } from './support/guide.ts'
 import { stretched, until } from './support/wait.ts'
@@ -43,7 +42,6 @@ const api = await serve({
 })
 const ledger = await startLedger()
 ledger.tools.push({ name: 'list_invoices', description: 'Lists the invoices.', inputSchema: { type: 'object' } })
-const python = await pypiProgram('fastmcp')
 
 const [httpPort, meshPort, collectorPort] = [await freePort(), await freePort(), await freePort()]
 const url = `http://127.0.0.1:${httpPort}`
@@ -131,17 +129,14 @@ test('a developer connects an editor, and can call only what the team has allowe
   assert.match(await follow(team, blocksOf('calls', 'Who called')[0]), /desk-2/)
 })
 
-test('FastMCP offers the chosen operations of an OpenAPI service', { skip: python.missing }, async (t) => {
-  const [bridge, file, run, call] = blocksOf('recipes', 'Offer an OpenAPI')
-  save(team, 'bridge.py', bridge)
+test('a team offers the chosen operations of an HTTP API', async (t) => {
+  const [file, run, call] = blocksOf('openapi', 'Name the operations')
   save(team, 'orders.yaml', file)
-  const watcher = team.startShell(
-    `export PATH='${dirname(python.program)}':$PATH ORDERS_TOKEN=made-up FASTMCP_CHECK_FOR_UPDATES=off\n${run}`,
-  )
+  const watcher = team.startShell(`export ORDERS_TOKEN=made-up\n${run}`)
   t.after(() => stop(watcher))
   await watcher.printed(/registered.*orders|orders.*registered/, Math.ceil(stretched(WAIT_MS)))
   assert.match(await eventually('the call', () => follow(team, call)), /kettle/)
-  await assert.rejects(follow(team, call.replace('get_order', 'delete_order')), /not offer|not callable/)
+  await assert.rejects(follow(team, call.replace('get_order', 'delete_order')), /delete_order/)
 })
 
 const skip = spawnSync('rsyslogd', ['-v']).status !== 0 && 'rsyslog is not installed'
