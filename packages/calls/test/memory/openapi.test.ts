@@ -32,7 +32,7 @@ const startApi = async (answers = {}) => {
     api.requests.push(got)
     if (url.includes('/orders/')) api.calls.push(got)
     if (Object.hasOwn(answers, url)) return answers[url](response, got)
-    if (url === '/openapi.json') return response.end(api.document)
+    if (url === '/openapi.json') return response.end(api.document, api.onDocument)
     if (!url.includes('/orders/')) return response.writeHead(404).end()
     response.setHeader('content-type', 'application/json').end(got.body || '{"ok":true}')
   })
@@ -244,9 +244,9 @@ test('an approval does not cover another operation that takes the name', async (
   const atOwnAddress = () => plainOf('approved').ask('tools/call', { name: 'get_order' })
   assert.ok((await atOwnAddress()).result)
   api.document = at('/orders/second')
-  await eventually('a refusal', async () => {
-    const [own, general] = await Promise.all([atOwnAddress(), call('approved:get_order', {})])
-    return own.result === undefined && general.ran === 'no'
-  })
+  // These calls come before the news has reached the callers' node, so only the watcher can refuse them.
+  await new Promise((resolve) => (api.onDocument = resolve))
+  for (let round = 0; round < 3; round++) await Promise.all([atOwnAddress(), call('approved:get_order', {})])
+  assert.equal((await call('approved:get_order', {})).ran, 'no')
   assert.ok(api.calls.every(({ url }) => url === '/orders/first'))
 })
