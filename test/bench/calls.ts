@@ -14,7 +14,9 @@ import { logins } from './calls/logins.ts'
 import { publicServers } from './calls/public-servers.ts'
 import { rekey } from './calls/rekey.ts'
 import { rules } from './calls/rules.ts'
+import { selection } from './calls/selection.ts'
 import { speed } from './calls/speed.ts'
+import { taskKills } from './calls/task-kills.ts'
 import { watcherMemory } from './calls/watcher-memory.ts'
 import { editors } from './editors/editors.ts'
 
@@ -49,6 +51,12 @@ export const calls = [
     what: '5,000 calls of a tool while servers, watchers and nodes are killed',
     run: kills(false),
   },
+  {
+    name: 'task-kills',
+    what: '200 tasks of a minute while nodes and the watcher are restarted and killed',
+    run: taskKills,
+  },
+  { name: 'selection', what: 'the list of 50 selected tools of 20 servers, beside that of one server', run: selection },
   { name: 'frameworks', what: 'agents of six frameworks, called directly and through a node', run: frameworks },
   { name: 'rekey', what: 'calls, registrations and restrictions while three nodes get a new cluster key', run: rekey },
   { name: 'address-kills', what: 'the same at the own address of the service', run: kills(true) },

@@ -44,7 +44,7 @@ export const isTextShown = (
   return decision.ok && decision.shows(text)
 }
 
-const NOT_USABLE = fail('tool_not_found', 'no tool that you may use has this id; list the tools again')
+export const NOT_USABLE: Failure = fail('tool_not_found', 'no tool that you may use has this id; list the tools again')
 
 /** Returns the failure as the viewer gets it. One that may not read cannot tell a refused tool from one that does not exist. */
 export const concealed = (

@@ -16,6 +16,7 @@ import {
   notRun,
 } from '@rollcall/protocol'
 import { LruMap, ShortLivedMap } from '@rollcall/utils'
+import { cancellation, withTask } from './begun-tasks.ts'
 import type { CallsHost } from './host.ts'
 import type { CallRecorder, Met, Recording } from './log/recorder.ts'
 import { onToolsOf } from './logins/stand-in.ts'
@@ -24,6 +25,7 @@ import { inOrderFor, instancesOf } from './route-call.ts'
 import { onRulesOf } from './rule-changes.ts'
 import type { Dispatcher } from './sending/dispatch.ts'
 import { CallSender } from './sending/sender.ts'
+import { skillOf } from './tool-id.ts'
 import type { Caller, McpCall } from './tools.ts'
 
 const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
@@ -57,7 +59,7 @@ export class Calls {
   readonly #sender: CallSender
   readonly #recorder: CallRecorder
   readonly #open = new ShortLivedMap<number, readonly [Caller, AbortController]>()
-  /** Those that only wait for notifications. */
+  /** Those that only wait for notifications, or for a task that has an id. */
   readonly #streams = new Set<AbortController>()
   #lastNumber = 0
 
@@ -132,9 +134,20 @@ export class Calls {
     const number = ++this.#lastNumber
     this.#open.set(number, [call, ending])
     metrics.gauge('tool_calls_open', this.#open.size)
+    let task: string | undefined
+    const onTask = (id: string): void => {
+      task = id
+      this.#streams.add(ending)
+    }
     try {
-      return await this.#sender.send({ ...call, signal: ending.signal }, service)
+      const result = await this.#sender.send({ ...call, signal: ending.signal, onTask }, service)
+      if (task === undefined || (result.ok && result.value !== 'canceled')) return result
+      if (!result.ok && result !== CANCELED && result !== TOKEN_ENDED) return withTask(result, task) ?? result
+      const skill = skillOf(this.#host.registry, service, call.caller)
+      void Promise.allSettled([this.#limited(cancellation(call, task, skill), service)])
+      return result
     } finally {
+      this.#streams.delete(ending)
       stopTimer()
       stopWatching()
       this.#open.delete(number)

@@ -5,12 +5,14 @@ import { type HostPort, isUnspecified, type RelayAddress } from '@rollcall/proto
 import { adminRuleRoutes } from './api/admin-rules.ts'
 import { approvalRoutes } from './api/approvals.ts'
 import { callRoute } from './api/call.ts'
+import { callableRoute } from './api/callable.ts'
 import { canRoute } from './api/can.ts'
 import { clientDocumentRoute, connectionRoutes } from './api/connections.ts'
 import { logRoutes } from './api/log.ts'
 import { ownerRoutes } from './api/owners.ts'
 import { ruleRoutes } from './api/rules.ts'
 import { standInRoute } from './api/stand-in.ts'
+import { taskRoutes } from './api/tasks.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Approvals } from './approval/approvals.ts'
 import { Callability } from './callability.ts'
@@ -25,7 +27,7 @@ import { MergedLog } from './log/merge.ts'
 import { CallRecorder } from './log/recorder.ts'
 import { Connections } from './logins/connections.ts'
 import { loginLinkOf, redirectUriOf } from './logins/links.ts'
-import { mcpRoute } from './mcp/routes.ts'
+import { mcpRoutes } from './mcp/routes.ts'
 import { serviceRoutes } from './mcp/service-routes.ts'
 import { OfferedServices } from './offered-services.ts'
 import { overviewFor } from './overview.ts'
@@ -34,9 +36,11 @@ import { refusedTools } from './refused-tools.ts'
 import { Relay } from './relay/relay.ts'
 import { relayRoutes } from './relay/routes.ts'
 import { SameAgents } from './same-agents.ts'
+import { Selections } from './selections/selections.ts'
 import { Dispatcher } from './sending/dispatch.ts'
 import { ToolCalls } from './tool-calls.ts'
 import type { Tools } from './tools.ts'
+import { Watches } from './watches.ts'
 
 export const createPart = async (host: CallsHost): Promise<Part> => {
   const { listen } = host.config.relay
@@ -57,7 +61,9 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const sameAgents = new SameAgents(offers, host.verifier)
   const approvals = new Approvals(host.registry, offers, dispatcher)
   const merged = new MergedLog(host, log)
+  const [selections, watches] = [new Selections(host.registry, offers), new Watches(host)]
   const tools: Tools = {
+    select: (selection, caller) => selections.toolsOf(selection, caller),
     standIns: () => sameAgents.standIns(),
     find: (query, viewer) => findTools(callability, query, viewer, host.ports.encoder),
     instructions: (caller) => instructionsFor(callability, caller),
@@ -72,6 +78,8 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...relayRoutes(relay, address),
       ...toolRoutes(tools),
       callRoute(tools),
+      ...taskRoutes(tools),
+      callableRoute(callability, watches),
       ...ownerRoutes(dispatcher, redirectUriOf(host)),
       ...adminRuleRoutes,
       ...ruleRoutes(approvals, merged),
@@ -81,7 +89,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       clientDocumentRoute(redirectUriOf(host)),
       standInRoute(sameAgents),
       ...logRoutes(merged, offers),
-      ...(host.config.http.mcp ? [mcpRoute(tools), ...serviceRoutes(calls)] : []),
+      ...(host.config.http.mcp ? [...mcpRoutes(tools, watches), ...serviceRoutes(calls)] : []),
     ],
     ports: {
       calls: {
@@ -102,6 +110,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     },
     drain: () => {
       calls.endStreams()
+      watches.stop()
       return relay.stop()
     },
     answer: (body) => answerPeer(body, log, calls, callability),

@@ -60,3 +60,14 @@ export const offline = (service: CatalogService, last: EntityView | undefined, w
     last_heartbeat: at,
   })
 }
+
+/** An instance whose server is down still has heartbeats, so the last one does not tell since when. */
+export const withSince = ({ catalog }: Registry, service: CatalogService, failure: Failure): Failure => {
+  const sinceMs = catalog.entities(service.id).some(isRouted) ? undefined : catalog.health(service.id)?.sinceMs
+  if (sinceMs === undefined) return failure
+  const since = isoTime(sinceMs)
+  return fail(failure.code, `${failure.message}. It has been down since ${since}`, {
+    ...failure.details,
+    since,
+  })
+}

@@ -20,9 +20,9 @@ import type { CallsHost } from './host.ts'
 import { asksForLogin } from './logins/links.ts'
 import { linkAtPeers, tellHolder } from './peers.ts'
 import { linkKey } from './resource-links.ts'
-import { inOrderFor, instancesOf } from './route-call.ts'
+import { inOrderFor, instancesOf, withSince } from './route-call.ts'
 import type { OnFrame } from './sending/frames.ts'
-import { parseToolId, providersOf, toolsOf } from './tool-id.ts'
+import { parseToolId, providersOf, toolsOf, withSkill } from './tool-id.ts'
 import type { Caller, ToolCall, ToolResult } from './tools.ts'
 
 const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
@@ -38,11 +38,12 @@ export class ToolCalls {
 
   async call(call: ToolCall): Promise<Attempt<ToolResult>> {
     const { registry } = this.#host
-    const named = parseToolId(registry, call.id)
+    const id = call.task === undefined ? call.id : withSkill(registry, call)
+    const named = parseToolId(registry, id)
     if (!named.ok) return beforeSending(concealed(registry, call, named, this.#refuse(call, named)))
     const { service, name } = named.value
-    const result = await this.#send(call, service, toolRequest(name, call.arguments, call.trace), call.onlyReads)
-    const warning = namesakeWarning(registry, call.caller, call.id.slice(0, -name.length - 1), service)
+    const result = await this.#send(call, service, toolRequest(name, call.arguments, call.trace))
+    const warning = namesakeWarning(registry, call.caller, id.slice(0, -name.length - 1), service)
     if (!result.ok) {
       const failure = this.#withAdvice(result, named.value, call)
       const warned = warning ? { ...failure, message: `${failure.message}; ${warning}` } : failure
@@ -62,18 +63,21 @@ export class ToolCalls {
     return service ? this.#send(call, service, mcpRequest('resources/read', { uri })) : this.#refuse(call, NO_LINK)
   }
 
-  async #send(call: Caller, to: CatalogService, message: McpMessage, onlyReads = false): Promise<Attempt<ToolResult>> {
-    const { window: name = '', isModel = false, trace: headers = {}, onProgress } = call
+  async #send(call: Caller & Partial<ToolCall>, to: CatalogService, message: McpMessage): Promise<Attempt<ToolResult>> {
+    const { window: name = '', isModel = false, onlyReads = false, trace: headers = {}, task, onProgress } = call
     let result = CALL_BROKE as Attempt<ToolResult>
-    const onFrame: OnFrame = ({ progress, body, facts }): undefined => {
+    const onFrame: OnFrame = ({ progress, body, facts }) => {
       if (progress !== undefined) onProgress?.(progress)
       // With a line break, a watcher could write further events into an answer of the node.
-      if (body && facts && !body.includes('\n') && !body.includes('\r')) result = ok({ ...facts, body })
+      if (!body || body.includes('\n') || body.includes('\r')) return undefined
+      if (facts === undefined) return call.onChunk?.(body)
+      result = ok({ ...facts, body })
+      return undefined
     }
     // Without the name of a window, a new connection looks like one that has lost its session.
     const key = name && linkKey(call.caller, `${to.id} ${name}`)
     const holder = this.#calls.holders.get(key) || undefined
-    const session = { kind: 'window', name, isModel, onlyReads, holder } as const
+    const session = { kind: 'window', name, isModel, onlyReads, holder, task } as const
     const outcome = await this.#calls.send({ session, verb: 'POST', headers, message, onFrame, ...call }, to)
     const latest = (result.ok && result.value.holder) || holder
     if (key && latest && latest !== holder) void this.#setHolder(key, latest)
@@ -113,6 +117,7 @@ export class ToolCalls {
     const isUnread = (): boolean =>
       instancesOf(this.#host.registry, named.service).some((one) => asksForLogin(one) && toolsOf(one).size === 0)
     if (isUnlisted && (code === 'tool_not_found' || (code === 'agent_offline' && !isUnread()))) return providers
+    if (code === 'agent_offline') return withSince(this.#host.registry, named.service, failure)
     if (code !== 'validation_failed' && code !== 'agent_error') return failure
     const shown = providers.ok
       ? inOrderFor(this.#host.registry, viewer.caller, named.service, toolOrUse(named.name), providers.value)

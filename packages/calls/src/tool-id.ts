@@ -1,7 +1,19 @@
 /** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
-import { isShown, type NamedTool, splitToolId, unlessRebound, type Viewer } from '@rollcall/access'
+
+import { decide, isShown, type NamedTool, splitToolId, toolOrUse, unlessRebound, type Viewer } from '@rollcall/access'
+import type { Principal } from '@rollcall/core'
 import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
-import { fail, meaningOfTool, nearestName, ok, quoteText, type Result, type Tool, toolsIn } from '@rollcall/protocol'
+import {
+  AGENT_TOOL,
+  fail,
+  meaningOfTool,
+  nearestName,
+  ok,
+  quoteText,
+  type Result,
+  type Tool,
+  toolsIn,
+} from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { instancesOf, offline } from './route-call.ts'
 
@@ -80,4 +92,22 @@ export const providersOf = (
   )
   const hint = meant === undefined ? '' : `; did you mean ${quoteText(meant)}?`
   return fail('tool_not_found', `${titleOf(service)} has no tool ${quoteText(name)}${hint}`)
+}
+
+/** Returns a skill of an agent that the caller may use, if there is one. The agent is not told which skill was called. */
+export const skillOf = (registry: Registry, service: CatalogService, caller: Principal): string | undefined => {
+  // Also those that have stopped, because a task outlasts them.
+  const entities = [...instancesOf(registry, service), ...registry.catalog.entities(service.id)]
+  const agents = entities.filter(({ record }) => record.profile.callable?.agent === true)
+  for (const agent of agents)
+    for (const name of toolsOf(agent).keys()) if (decide(registry, caller, agent, toolOrUse(name)).ok) return name
+  return agents[0] && ([...toolsOf(agents[0]).keys()][0] ?? AGENT_TOOL.onlyName)
+}
+
+/** Makes the name of an agent the id of one of its skills, and leaves the id of a tool as it is. */
+export const withSkill = (registry: Registry, { id, caller }: { readonly id: string } & Viewer): string => {
+  const found = registry.catalog.find(id)
+  if (!found.ok) return id.includes(':') ? id : `${id}:${AGENT_TOOL.onlyName}`
+  const skill = skillOf(registry, found.value, caller)
+  return skill === undefined ? id : `${id}:${skill}`
 }

@@ -10,10 +10,13 @@ import type {
   JsonObject,
   Result,
   ResultFacts,
+  Selection,
+  TaskStep,
   Trace,
   WindowSession,
   WrittenObject,
 } from '@rollcall/protocol'
+import type { SelectedTools } from './selections/selections.ts'
 import type { OnFrame } from './sending/frames.ts'
 import type { GuardVerdict } from './sending/guards.ts'
 
@@ -24,6 +27,7 @@ export interface Tools {
   instructions(caller: Principal): string
   overview(viewer: Viewer): Result<Overview>
   describe(id: string, viewer: Viewer): Result<JsonObject>
+  select(selection: Selection, caller: Principal): SelectedTools
   /** Returns the callable instances that stand for agents which also list themselves, by the ids of those. */
   standIns(): Promise<ReadonlyMap<EntityId, EntityView>>
   /** Returns the result of the tool, which can itself report an error. */
@@ -105,6 +109,11 @@ export interface ToolCall extends Caller {
   readonly arguments: WrittenObject
   /** Refuses a tool that is not marked as read-only. */
   readonly onlyReads?: boolean
+  /** Present if a program holds a task. `id` may then be just that of an agent's service. */
+  readonly task?: TaskStep
+  /** Gets each event with a chunk, as one line of JSON. Returns a promise while the caller does not read. */
+  readonly onChunk?: (event: Buffer) => Promise<void> | undefined
+  readonly onTask?: McpCall['onTask']
 }
 
 /** The result of a tool, or the content of a resource. */
@@ -120,6 +129,8 @@ export interface McpCall extends Caller, Pick<CallEnvelope, 'verb' | 'headers' |
   /** Present if this is the question of the node to a guard: the subject of the caller whom it is about. */
   readonly asksFor?: string
   readonly onGuarded?: (verdict: GuardVerdict) => void
+  /** Gets the id of the task that the request has begun, or a newer id of the task that it follows. */
+  readonly onTask?: ((id: string) => void) | undefined
   /** Gets the instance that has answered the request, or may have run it. */
   readonly onServed?: (entity: EntityView) => void
 }

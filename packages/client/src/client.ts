@@ -6,6 +6,7 @@
  * const { entity_id } = await client.register({ name: 'weather', entity_url: 'http://127.0.0.1:5000' })
  * for await (const hit of client.searchAll({ query: 'forecast' })) console.log(hit.name, hit.status)
  */
+
 import type {
   ApprovalJson,
   ApprovedJson,
@@ -50,16 +51,13 @@ import {
   type SearchPage,
   searchPageOf,
   type TransitionEvent,
-  warningsOf,
 } from './answers.ts'
-import { type Clock, type Random, systemClock, systemRandom } from './clock.ts'
+import { CallClient, type CallClientOptions } from './calls/call-client.ts'
 import { splitBody } from './contents.ts'
 import { RollcallError } from './errors.ts'
 import { isDenial } from './http/denial.ts'
-import type { Answer, Fetch, Request } from './http/exchange.ts'
-import { DEADLINE_MS, Failover, type Outcome } from './http/failover.ts'
-import { proxiedFetch } from './http/proxied-fetch.ts'
-import { type Token, withToken } from './http/with-token.ts'
+import type { Answer, Request } from './http/exchange.ts'
+import type { Outcome } from './http/failover.ts'
 import { namePath } from './names.ts'
 import { type LookupOptions, lookupQuery, type SearchQuery, searchPages, searchPath } from './search.ts'
 import type { RuleChange } from './services.ts'
@@ -77,25 +75,9 @@ import { signedOperation } from './signed.ts'
 import type { TeamService } from './team.ts'
 import { type WatchOptions, watchEvents } from './watch.ts'
 
-export interface ClientOptions {
-  /** URLs of nodes, in order of preference. An entry may list several, separated by commas. */
-  readonly registries: readonly string[]
+export interface ClientOptions extends CallClientOptions {
   /** Key of the entity or developer that signs writes. At a private registry, it reads what it owns without a token. */
   readonly signer?: Signer
-  /** Token that goes with every request, for private registries and for those that limit registrations. */
-  readonly token?: Token
-  /**
-   * Timeout per node in milliseconds. Default 5 000. Lower values fail over sooner, higher values tolerate slow nodes.
-   */
-  readonly attemptTimeoutMs?: number
-  /** Timeout of a call across all nodes in milliseconds. Default 15 000. */
-  readonly deadlineMs?: number
-  /** Called for each warning in an answer, such as the one about a misspelled field that the node ignored. */
-  readonly onWarning?: (text: string) => void
-  /** Default: `proxiedFetch`. */
-  readonly fetch?: Fetch
-  readonly clock?: Clock
-  readonly random?: Random
 }
 
 export interface CallOptions {
@@ -134,31 +116,16 @@ export interface DeveloperOperationInit {
 /** Result of `ensure`. */
 export type Ensured = 'registered' | 'updated' | 'unchanged'
 
-export class RollcallClient {
-  readonly #failover: Failover
+export class RollcallClient extends CallClient {
+  readonly #failover = this.io.failover
+  readonly #clock = this.io.clock
+  readonly #random = this.io.random
   readonly #signer: Signer | undefined
-  readonly #clock: Clock
-  readonly #random: Random
-  readonly #fetch: Fetch
 
   /** @throws RangeError if `registries` is empty or contains an invalid URL. */
   constructor(options: ClientOptions) {
+    super(options)
     this.#signer = options.signer
-    this.#clock = options.clock ?? systemClock
-    this.#random = options.random ?? systemRandom
-    const { fetch = proxiedFetch, token } = options
-    this.#fetch = token === undefined ? fetch : withToken(fetch, token)
-    this.#failover = new Failover({
-      registries: options.registries,
-      fetch,
-      token,
-      clock: this.#clock,
-      attemptTimeoutMs: options.attemptTimeoutMs ?? 5_000,
-      deadlineMs: options.deadlineMs ?? DEADLINE_MS,
-      onAnswer: ({ body }) => {
-        for (const text of warningsOf(body)) options.onWarning?.(text)
-      },
-    })
   }
 
   /** Registry that the next call tries first. */
@@ -486,8 +453,7 @@ export class RollcallClient {
    */
   watch(options: WatchOptions = {}): AsyncGenerator<TransitionEvent> {
     const onEvent = (registry: string): void => this.#failover.prefer(registry)
-    const io = { fetch: this.#fetch, clock: this.#clock, random: this.#random, onEvent }
-    return watchEvents(io, this.#failover.registries, options)
+    return watchEvents({ ...this.io, onEvent }, this.#failover.registries, options)
   }
 
   async #send(request: Request): Promise<JsonObject> {

@@ -17,12 +17,19 @@ export const CLIENT_ERRORS = {
     meaning: 'No registry answered.',
     remedy: 'Check the URL, and that a node runs there; `rollcall dev` starts some on this machine.',
   },
+  tool_error: {
+    http: 0,
+    exit: 1,
+    retryable: false,
+    meaning: 'The tool has run and reports an error, or the task has failed.',
+    remedy: 'Read its message, which comes from the tool or the agent.',
+  },
 } as const satisfies Record<string, ErrorSpec>
 
 export type ClientErrorCode = ErrorCode | keyof typeof CLIENT_ERRORS
 
 export const errorSpec = (code: ClientErrorCode): ErrorSpec =>
-  code === 'unreachable' ? CLIENT_ERRORS.unreachable : ERRORS[code]
+  code === 'unreachable' || code === 'tool_error' ? CLIENT_ERRORS[code] : ERRORS[code]
 
 export interface RollcallErrorInit {
   readonly requestId?: string | undefined
@@ -34,6 +41,7 @@ export interface RollcallErrorInit {
   /** Value of the Retry-After header in milliseconds. */
   readonly retryAfterMs?: number | undefined
   readonly mayHaveWritten?: boolean | undefined
+  readonly ran?: 'no' | 'maybe' | undefined
   readonly cause?: unknown
 }
 
@@ -48,6 +56,8 @@ export class RollcallError extends Error {
   readonly retryAfterMs: number | undefined
   /** True if a node may have applied the write all the same, also one that was asked before the node of this error. */
   readonly mayHaveWritten: boolean
+  /** For a call of a tool or a step of a task: `no` if nothing has run, so that it is safe to repeat. */
+  readonly ran: 'no' | 'maybe' | undefined
 
   constructor(code: ClientErrorCode, message: string, init: RollcallErrorInit = {}) {
     super(message, init.cause === undefined ? undefined : { cause: init.cause })
@@ -60,6 +70,7 @@ export class RollcallError extends Error {
     this.details = init.details
     this.retryAfterMs = init.retryAfterMs
     this.mayHaveWritten = init.mayHaveWritten === true
+    this.ran = init.ran
   }
 }
 

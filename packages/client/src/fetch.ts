@@ -16,6 +16,7 @@ export {
 } from '@rollcall/protocol'
 export * from './answers.ts'
 export * from './backoff.ts'
+export * from './calls.ts'
 export * from './client.ts'
 export * from './clock.ts'
 export * from './developer.ts'

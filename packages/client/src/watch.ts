@@ -5,6 +5,7 @@
  * A cursor is valid only for one run of one node. Other nodes answer with a `gap`. The loop itself emits a `gap` if it
  * had no cursor yet.
  */
+
 import { parseJsonObject } from '@rollcall/protocol'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import type { TransitionEvent } from './answers.ts'
@@ -12,7 +13,7 @@ import { backoffMs } from './backoff.ts'
 import { type Clock, pause, type Random } from './clock.ts'
 import { errorOfAnswer, RollcallError } from './errors.ts'
 import { chunksOf, type Fetch, reasonOf } from './http/exchange.ts'
-import { follow } from './http/follow.ts'
+import { Watchdog } from './http/watchdog.ts'
 import { Roster } from './roster.ts'
 
 export interface WatchOptions {
@@ -150,32 +151,4 @@ const transitionOf = (event: EventSourceMessage): TransitionEvent | undefined =>
   const cursor = event.id || data.cursor
   const type = typeof data.type === 'string' ? data.type : (event.event ?? 'message')
   return typeof cursor === 'string' ? { ...data, cursor, type } : undefined
-}
-
-/** Aborts its signal if it is not restarted in time, or if the caller's signal aborts. */
-class Watchdog {
-  readonly #clock: Clock
-  readonly #controller = new AbortController()
-  readonly #release: () => void
-  #cancel: () => void = () => undefined
-
-  constructor(clock: Clock, withinMs: number, signal: AbortSignal | undefined) {
-    this.#clock = clock
-    this.#release = follow(this.#controller, signal)
-    this.restart(withinMs)
-  }
-
-  get signal(): AbortSignal {
-    return this.#controller.signal
-  }
-
-  restart(withinMs: number): void {
-    this.#cancel()
-    this.#cancel = this.#clock.schedule(withinMs, () => this.#controller.abort())
-  }
-
-  stop(): void {
-    this.#cancel()
-    this.#release()
-  }
 }

@@ -2,7 +2,10 @@
  * Lists the files of the dashboard by URL path. The browser loads them as they are: `tsc` compiles the modules, and an import
  * map in the page resolves the libraries.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
 
 export interface DashboardFile {
   readonly path: string
@@ -21,6 +24,17 @@ const VENDOR = {
   oauth4webapi: '/dashboard/oauth4webapi.js',
 } as const
 
+/** The client has too many modules to be served one by one. The page loads it with its first call. */
+const CLIENT = { '@rollcall/client/calls': '/dashboard/call-client.js' } as const
+
+/** Only a checkout runs this. The installed program has the result. */
+const bundleClient = (): string => {
+  const { buildSync }: typeof import('esbuild') = createRequire(import.meta.url)('esbuild')
+  const entryPoints = Object.keys(CLIENT).map((specifier) => fileURLToPath(import.meta.resolve(specifier)))
+  const { outputFiles } = buildSync({ entryPoints, bundle: true, format: 'esm', minify: true, write: false })
+  return outputFiles.map(({ text }) => text).join('')
+}
+
 /** The modules that the parser of events imports from its own folder. No module of ours may have these names. */
 const PARSER_PARTS = ['errors.js', 'parse.js']
 
@@ -34,7 +48,7 @@ export const loadDashboard = (): {
   readonly files: DashboardFile[]
 } => {
   if (!existsSync(app)) throw new Error('the dashboard is not built; run `npm run build`')
-  const importMap = JSON.stringify({ imports: VENDOR })
+  const importMap = JSON.stringify({ imports: { ...VENDOR, ...CLIENT } })
   const modules = readdirSync(app).filter((name) => name.endsWith('.js'))
   // Only a login needs that library.
   const libraries = Object.values(VENDOR).filter((path) => path !== VENDOR.oauth4webapi)
@@ -50,6 +64,7 @@ export const loadDashboard = (): {
   const page = readFileSync(new URL('index.html', assets), 'utf8')
     .replace('{}', importMap)
     .replace('<!-- preloads -->', preloads.map((path) => `<link rel="modulepreload" href="${path}">`).join('\n    '))
+  let client: string | undefined
   return {
     page,
     importMap,
@@ -60,6 +75,13 @@ export const loadDashboard = (): {
       })),
       ...modules.map((name) => ({ path: `/dashboard/${name}`, text: withoutSourceMap(new URL(name, app)) })),
       ...parserParts,
+      {
+        path: CLIENT['@rollcall/client/calls'],
+        get text() {
+          client ??= bundleClient()
+          return client
+        },
+      },
       ...Object.entries(VENDOR).map(([specifier, path]) => ({
         path,
         text: withoutSourceMap(new URL(import.meta.resolve(specifier))),

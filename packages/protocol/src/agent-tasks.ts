@@ -1,7 +1,7 @@
 /** An A2A agent as a set of tools: their arguments, the handle of a task, and how a result tells its state (R14). */
 
-import { type CallFailure, mayHaveRun, notRun } from './call-failure.ts'
-import { isJsonObject, type JsonObject } from './canonical-json.ts'
+import { type CallFailure, mayHaveRun, type NotRun, notRun } from './call-failure.ts'
+import type { JsonObject } from './canonical-json.ts'
 import { objectAt } from './mcp-message.ts'
 import { utf8 } from './text.ts'
 
@@ -38,14 +38,44 @@ export const taskIn = (result: JsonObject): { readonly task: string; readonly st
   return typeof task === 'string' && typeof state === 'string' ? { task, state: state as TaskState } : undefined
 }
 
-/** The last digits of the instance's id, so that any node finds it, and the watcher's part. Models must copy it, so it is short. */
-const HANDLE = /^task_([0-9a-f]{12})[0-9a-f]{20}$/
+/**
+ * The last digits of the instance's id, so that any node finds it, and the watcher's part. Once the agent has named the task, a seal
+ * follows, with which a watcher that has restarted finds it again, and then a mark of what the caller has seen. It is all one word.
+ */
+const HANDLE = /^task_([0-9a-f]{12})([0-9a-f]{20})(?:_([1-9A-HJ-NP-Za-km-z]{1,1900})(?:_([0-9a-z]{1,16}))?)?$/
+export const HANDLE_CHARS_MAX = 2_000
 
-export const formatHandle = (instance: string, own: string): string => `task_${instance.slice(-12)}${own}`
+/** As `seen`, this says that the caller has seen the end of the task. */
+export const SEEN_END = 'end'
 
-/** Returns the last digits of the id of the instance that has the task which these arguments name. */
-export const holderOfTask = (values: unknown): string | undefined =>
-  isJsonObject(values) && typeof values.task === 'string' ? HANDLE.exec(values.task)?.[1] : undefined
+export interface Handle {
+  readonly holder: string
+  readonly own: string
+  /** Without it, only the memory of one watcher knows the task. */
+  readonly seal?: string | undefined
+  readonly seen?: string | undefined
+}
+
+export const holderDigits = (instance: string): string => instance.slice(-12)
+
+export const formatHandle = ({ holder, own, seal, seen }: Handle): string =>
+  `task_${holder}${own}${seal ? `_${seal}${seen ? `_${seen}` : ''}` : ''}`
+
+export const parseHandle = (text: unknown): Handle | undefined => {
+  const [, holder, own, seal, seen] = (typeof text === 'string' && HANDLE.exec(text)) || []
+  return holder === undefined || own === undefined ? undefined : { holder, own, seal, seen }
+}
+
+export const TASK_STEPS = ['start', 'follow', 'answer', 'cancel'] as const
+
+/** What a program does with a task that it holds (R14b). Only a node writes this, because following is neither logged nor guarded. */
+export interface TaskStep {
+  readonly kind: (typeof TASK_STEPS)[number]
+  /** Absent for `start`. */
+  readonly id?: string | undefined
+  /** For `follow`: the cursor of the last chunk that the program has. */
+  readonly after?: string | undefined
+}
 
 /** The call that finds a task lost may be the one that has begun it. */
 export const lostTask = (why: string): CallFailure =>
@@ -53,6 +83,11 @@ export const lostTask = (why: string): CallFailure =>
 
 export const INSTANCE_GONE: CallFailure = lostTask(
   'the instance that had it is gone, and the handle is of use only if that comes back',
+)
+
+export const TASK_AWAY: NotRun = notRun(
+  'agent_offline',
+  'the instance that has the task does not answer. If its agent stores its tasks, the same id works when it is back',
 )
 
 /** The same for the handle of another caller, so that nobody learns whether a task exists. */
@@ -63,3 +98,6 @@ export const UNKNOWN_TASK: CallFailure = notRun(
 
 /** What an agent that lists itself signs with its key, to say that this instance is the same agent. */
 export const sameAgentText = (instance: string): Uint8Array => utf8(`rollcall/same-agent/1 ${instance}`)
+
+/** Its signature by the key of a service is the secret that seals the ids of tasks. All instances of the service can make it. */
+export const taskKeyText = (service: string): Uint8Array => utf8(`rollcall/task-key/1 ${service}`)

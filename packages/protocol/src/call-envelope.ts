@@ -2,6 +2,7 @@
  * What a node sends to a watcher for one MCP message, by whichever entrance that came (R9). A later release may add fields that a
  * watcher can ignore. A field that restricts a call, or another kind of session, needs a new flag in `callable`.
  */
+import { TASK_STEPS, type TaskStep } from './agent-tasks.ts'
 import { isJsonObject, type Json, type JsonObject, parseJsonObject, textsIn } from './canonical-json.ts'
 import { ambiguityIn, contradictingHeader, type McpMessage, objectAt, parseMcpMessage } from './mcp-message.ts'
 import { type Failure, fail } from './result.ts'
@@ -34,6 +35,8 @@ export interface WindowSession {
   readonly onlyReads: boolean
   /** As beside the last result of this window. Another watcher, or this one after a restart, answers `session_ended`. */
   readonly holder?: string | undefined
+  /** Present if a program holds a task. */
+  readonly task?: TaskStep | undefined
 }
 
 export interface CallEnvelope {
@@ -48,6 +51,8 @@ export interface CallEnvelope {
   readonly session: ClientSession | WindowSession
   /** The node would try another instance if this one has no room. */
   readonly hasOthers: boolean
+  /** All nodes take the ids of tasks that have a seal, and cancel a task whose caller has left before it got the id. */
+  readonly tasksLast?: boolean | undefined
   /** Present if the node logs the request. */
   readonly callId?: string | undefined
   readonly verb: 'POST' | 'GET' | 'DELETE'
@@ -75,9 +80,16 @@ export const carriedAnswerHeaders = (headers: object): Headers => only(ANSWER_HE
 
 export const isEventStream = (headers: Headers): boolean => /^text\/event-stream/i.test(headers['content-type'] ?? '')
 
-/** True for a request that only waits for notifications, and so may stay open for days. */
-export const isListening = ({ verb, message }: Pick<CallEnvelope, 'verb' | 'message'>): boolean =>
-  verb === 'GET' || message?.method === 'subscriptions/listen'
+/** True for a request that only waits for notifications or for a task, and so may stay open for days. */
+export const isListening = ({ verb, message, session }: Pick<CallEnvelope, 'verb' | 'message'> & InSession): boolean =>
+  verb === 'GET' || message?.method === 'subscriptions/listen' || taskStepOf({ session })?.kind === 'follow'
+
+interface InSession {
+  readonly session: ClientSession | Pick<WindowSession, 'kind' | 'task'>
+}
+
+export const taskStepOf = ({ session }: InSession): TaskStep | undefined =>
+  session.kind === 'window' ? session.task : undefined
 
 /** Returns the tool that a message calls. One whose name is no text has a name that no owner offers. */
 export const calledTool = (message: McpMessage | undefined): string | undefined => {
@@ -106,7 +118,13 @@ const sessionIn = (fields: JsonObject): CallEnvelope['session'] | undefined => {
   if (kind === 'client') return { kind, id: optionalText(id) }
   if (kind !== 'window' || typeof name !== 'string' || typeof definition !== 'string') return undefined
   const onlyReads = fields.onlyReads === true
-  return { kind, name, isModel: isModel === true, definition, onlyReads, holder: optionalText(fields.holder) }
+  const [holder, task] = [optionalText(fields.holder), stepIn(objectAt(fields, 'task'))]
+  return { kind, name, isModel: isModel === true, definition, onlyReads, holder, task }
+}
+
+const stepIn = ({ kind: given, id, after }: JsonObject): TaskStep | undefined => {
+  const kind = TASK_STEPS.find((one) => one === given)
+  return kind && { kind, id: optionalText(id), after: optionalText(after) }
 }
 
 /** Returns undefined if it is invalid. */
@@ -123,6 +141,7 @@ export const envelopeOf = (fields: JsonObject, message: McpMessage | undefined):
     permit: permitIn(fields.permit),
     session,
     hasOthers: fields.hasOthers === true,
+    tasksLast: fields.tasksLast === true,
     callId: optionalText(fields.callId),
     verb: verb as CallEnvelope['verb'],
     headers: carriedRequestHeaders(objectAt(fields, 'headers')),

@@ -36,7 +36,9 @@ export interface ResultFacts {
 export interface Frame<Body = string | readonly string[]> {
   readonly head?: AnswerHead | undefined
   readonly progress?: CallProgress | undefined
-  /** Whole events of a stream, the whole body of an answer, or a result. A watcher may give it in pieces. */
+  /** The id of a task, as soon as its agent has named it. */
+  readonly task?: string | undefined
+  /** Whole events of a stream, the whole body of an answer, a chunk of a task, or a result. A watcher may give it in pieces. */
   readonly body?: Body | undefined
   readonly facts?: ResultFacts | undefined
   /** Only the last frame has it. */

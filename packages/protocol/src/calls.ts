@@ -40,6 +40,8 @@ export interface Callable extends JsonObject {
   /** Every watcher sets this member and the next, because a node of 0.5.0 requires them. */
   readonly address?: true
   readonly envelope?: true
+  /** The watcher knows the steps of a program that holds a task (R14b). An earlier one would take them for calls of the tool. */
+  readonly tasks?: true
   /** It is an A2A agent, whose skills are its tools (R14). */
   readonly agent?: true
   /** The agent also lists itself, with this key, which has signed `sameAgentText`. */
@@ -55,7 +57,7 @@ export interface Callable extends JsonObject {
 export type CallObstacle =
   'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer' | 'no_start' | 'reads_secrets'
 
-const FLAGS = ['resources', 'roots', 'address', 'envelope', 'agent']
+const FLAGS = ['resources', 'roots', 'address', 'envelope', 'tasks', 'agent']
 
 const sameAsIn = ({ public_key: key, signature }: JsonObject): Pick<Callable, 'same_as'> =>
   typeof key === 'string' && typeof signature === 'string' ? { same_as: { public_key: key, signature } } : {}

@@ -26,11 +26,12 @@ export const FEATURE_NAMES = [
   'unrouting',
   'guards',
   'narrow_tokens',
+  'lasting_tasks',
 ] as const
 export type Feature = (typeof FEATURE_NAMES)[number]
 
 /** The previous release lacks these, so their first use waits until all members have them. */
-export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens']
+export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens', 'lasting_tasks']
 
 export interface Report {
   /** Number of the process, as in its status. */

@@ -17,8 +17,8 @@ export interface Selected extends RuleScope {
 
 export type Selection = readonly Selected[]
 
-/** A selection must fit into the header in which an edge node names its caller, beside the teams of its token. */
-export const SELECTION_LIMITS = { itemsMax: 200, bytesMax: 4_000, teamsMax: 100 } as const
+/** A selection must fit into the header in which an edge node names its caller, beside the teams of its token. `toolsMax` is for lists. */
+export const SELECTION_LIMITS = { itemsMax: 200, bytesMax: 4_000, teamsMax: 100, toolsMax: 200 } as const
 
 export const formatSelected = ({ team, service, tools }: Selected): string =>
   `${team}/${service}${tools === ALL_TOOLS ? '' : `:${tools}`}`

@@ -32,7 +32,7 @@ test('past events are delivered in pages, followed by those that occur meanwhile
 
 test('a gap event replaces past events that the buffer no longer holds', () => {
   const { feed } = feedOf(1_000)
-  for (const since of ['7-0', '6-900', '7-x']) {
+  for (const since of ['7-0', '7-x']) {
     const received: RegistryEvent[] = []
     feed.subscribe({ since, listener: (event) => received.push(event) })
     assert.deepEqual([received[0]?.type, received[0]?.cursor, received[1]?.cursor], ['gap', '7-500', '7-501'])
@@ -56,7 +56,7 @@ test('events of one kind share a hidden class', () => {
   assert.ok(shareHiddenClass(received[8], received[9]))
 })
 
-test('the cursor of another node causes a gap, also if both nodes started at the same time', async () => {
+test('the cursor of another node causes a gap and no past events, also if both nodes started at the same time', async () => {
   const cluster = new TestCluster(2)
   const [one, other] = [cluster.node(0), cluster.node(1)]
   // The first node needs a millisecond to start.
@@ -67,6 +67,8 @@ test('the cursor of another node causes a gap, also if both nodes started at the
     await cluster.pass(1_000)
     const types: string[] = []
     other.registry.events.subscribe({ since: one.registry.events.cursor, listener: ({ type }) => types.push(type) })
+    assert.deepEqual(types, ['gap'])
+    await other.register(new Agent(2))
     assert.deepEqual(types, ['gap', 'registered'])
   } finally {
     await cluster.stop()

@@ -1,9 +1,11 @@
 /** What the pipeline is given, and the steps in which the two kinds of sessions differ. */
+
 import type { CallEnvelope, CallFailure, Frame } from '@rollcall/protocol'
 import type { Access } from './logins/access.ts'
 import type { Offer } from './own-address/offered.ts'
 import type { CalledServer, Link } from './sessions/called-server.ts'
 import type { Session } from './sessions/session.ts'
+import type { TaskIds } from './tasks/task-ids.ts'
 
 export interface Incoming {
   readonly envelope: CallEnvelope
@@ -18,6 +20,7 @@ export interface Admitted extends Incoming {
   readonly server: CalledServer
   /** Present if the server gets anything that depends on the caller. */
   readonly access: Access | undefined
+  readonly taskIds: TaskIds
   /** As of now, because a stream can outlive the offer with which it began. */
   offer(): Offer
 }

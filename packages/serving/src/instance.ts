@@ -43,6 +43,7 @@ import type { LocalServer } from './sessions/local-server.ts'
 import { allReleased, atMost, SessionPool } from './sessions/pool.ts'
 import { ANYBODY } from './skills/known-skills.ts'
 import { SkillReader } from './skills/skill-reader.ts'
+import { TaskIds } from './tasks/task-ids.ts'
 import type { Api, ServedTarget, ServerDescription, WatcherCall } from './types.ts'
 
 /** What all instances of a watcher share. */
@@ -69,6 +70,8 @@ export interface ServedEntry {
   readonly id: EntityId
   readonly team: DeveloperId
   readonly logins: ServerLogins
+  /** Seals the ids of tasks. It is the same after a restart. */
+  readonly taskKey: Uint8Array
   target(): ServedTarget
   description(): ServerDescription
   observer(): ServerObserver
@@ -100,6 +103,7 @@ export class ServedInstance {
   readonly #pipeline: Pipeline
   readonly #accounts: Accounts
   readonly #loginSteps = new ConcurrencyLimit('steps of logins', 128, 256)
+  readonly #taskIds: TaskIds
   /** They outlive the sessions, because a change of a header or a timeout does not end them at the agent. */
   readonly #tasks: AgentTasks
   #current: { readonly path: string | undefined; readonly server: CalledServer } | undefined
@@ -113,7 +117,8 @@ export class ServedInstance {
     this.sessions = sessions
     this.#pipeline = new Pipeline(sessions, (incoming) => this.#admit(incoming))
     this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, onReaderChange })
-    this.#tasks = new AgentTasks(instance, clock)
+    this.#taskIds = new TaskIds(instance, entry.taskKey, () => entry.target().address)
+    this.#tasks = new AgentTasks(this.#taskIds, clock)
     this.#skills = new SkillReader(clock, logins)
   }
 
@@ -163,7 +168,7 @@ export class ServedInstance {
     const served = await this.#pipeline.serve({ envelope, signal, write: noting }, () => last === undefined)
     const failure = served === 'answered' ? undefined : served
     const { callId: id, caller, session, message, headers } = envelope
-    if (id === undefined && session.kind === 'client') return failure
+    if (id === undefined && (session.kind === 'client' || isListening(envelope))) return failure
     this.#entry.onCall({
       id,
       caller,
@@ -234,7 +239,9 @@ export class ServedInstance {
     })
     const whileAllowed: Incoming['write'] = (frame) =>
       offerRefusal(offer().callable, tool, teams) ? undefined : write(frame)
-    return { envelope, signal, write: isListening(envelope) ? whileAllowed : write, server, access, offer }
+    const taskIds = this.#taskIds
+    taskIds.areLasting = envelope.tasksLast === true
+    return { envelope, signal, write: isListening(envelope) ? whileAllowed : write, server, access, taskIds, offer }
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */

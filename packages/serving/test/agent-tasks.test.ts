@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { taskIn } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { Refused } from '@rollcall/upstream'
 import { AgentTasks } from '../src/agents/tasks.ts'
 import { updateIn } from '../src/agents/updates.ts'
 import { noLogin, offline } from '../src/failures.ts'
+import { TaskIds } from '../src/tasks/task-ids.ts'
 
 const INSTANCE = `zns:${'a'.repeat(32)}`
 const [WORKING, COMPLETED, INPUT_REQUIRED] = [2, 3, 6]
@@ -21,10 +21,13 @@ const newTasks = () => {
     },
     get: async (id) => taskOf(Number(id)),
   }
-  const tasks = new AgentTasks(INSTANCE, clock)
+  const tasks = new AgentTasks(new TaskIds(INSTANCE, new Uint8Array(32), () => ''), clock)
   const wait = { signal: new AbortController().signal, onProgress: () => undefined }
   const init = () => ({ agent: { streams: true }, connect: async () => client })
-  const call = async (caller, values) => taskIn(await tasks.call(caller, values, wait, init))
+  const call = async (caller, values) => {
+    const { id, report } = await tasks.call({ caller, values, ...wait }, init)
+    return { task: id, state: report.state }
+  }
   const begin = async (caller, state) => (await call(caller, { message: `${state}` })).task
   return { clock, client, sent, call, begin }
 }

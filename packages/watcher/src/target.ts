@@ -118,6 +118,8 @@ export type OptionNames = Readonly<
 
 export interface Self {
   readonly signer: Signer
+  /** That of the team, or of the secret of the service. */
+  readonly serviceKey?: Signer | undefined
   readonly register: Omit<RegisterOptions, 'signal'>
   /** The owner also writes the record with `register` or `update`, so what it already says wins over what is detected. */
   readonly sharesRecord: boolean

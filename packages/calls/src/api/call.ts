@@ -1,31 +1,52 @@
 /** `POST /v1/calls`: calls a tool. */
 
-import { PassThrough } from 'node:stream'
 import { AnyObject } from '@rollcall/answers'
 import { bodyText, type Field, field, inBody, invalidField, jsonAnswer, withWarnings } from '@rollcall/http'
-import { type Route, route } from '@rollcall/module'
+import { type Call, type Route, route } from '@rollcall/module'
 import {
   asOneLine,
-  CALL_BROKE,
-  CALL_LIMITS,
   failureLine,
   isJsonObject,
   type JsonObject,
   ok,
   textAt,
   traceIn,
+  type WrittenObject,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { joined, resultPieces } from '../result-bytes.ts'
-import type { ToolResult, Tools } from '../tools.ts'
+import type { ToolCall, ToolResult, Tools } from '../tools.ts'
+import { leaving, lineAnswer } from './line-answer.ts'
 import { readerOf, TOOL_ID } from './tools.ts'
 
-const ARGUMENTS: Field<JsonObject> = {
+export const ARGUMENTS: Field<JsonObject> = {
   schema: Type.Optional(AnyObject),
   read: (value = {}, name) => (isJsonObject(value) ? ok(value) : invalidField(name, 'an object')),
 }
 
-const answerOf = (result: ToolResult, end = ''): Buffer => {
+/** They keep their text, so that the server gets the digits that the caller wrote. */
+export const writtenArguments = (request: Call['request'], value: JsonObject): WrittenObject => ({
+  text: asOneLine(textAt(bodyText(request), 'arguments') ?? 'null').replace(/^null$/, '{}'),
+  value,
+})
+
+export const toolCallOf = (
+  { context, request }: Pick<Call, 'context' | 'request'>,
+  id: string,
+  values: WrittenObject,
+  signal: AbortSignal,
+): ToolCall => ({
+  id,
+  arguments: values,
+  caller: request.principal,
+  sees: readerOf({ context, request }).sees,
+  address: request.callerAddress,
+  requestId: request.id,
+  signal,
+  trace: traceIn(request.headers),
+})
+
+export const answerOf = (result: ToolResult, end = ''): Buffer => {
   const notes = JSON.stringify(result.notes)
   return joined(['{"result":', ...resultPieces(result), notes === '{}' ? '}' : `,${notes.slice(1)}`, end])
 }
@@ -74,46 +95,18 @@ export const callRoute = (tools: Tools): Route =>
         }),
       },
     },
-    handler: async ({ context, request, reply, body: { stream, id, arguments: value } }) => {
-      const { clock, log } = context
-      const leaving = new AbortController()
-      reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
-      const text = asOneLine(textAt(bodyText(request), 'arguments') ?? 'null').replace(/^null$/, '{}')
-      const call = {
-        id,
-        arguments: { text, value },
-        caller: request.principal,
-        sees: readerOf({ context, request }).sees,
-        address: request.callerAddress,
-        requestId: request.id,
-        signal: leaving.signal,
-        trace: traceIn(request.headers),
-      }
-      if (!stream) {
-        const result = await tools.call(call)
-        if (!result.ok) return result
-        const notes = withWarnings(reply, result.value.notes) as JsonObject
-        return jsonAnswer(reply, answerOf({ ...result.value, notes }))
-      }
-      const lines = new PassThrough()
-      const tell = (text: string): void => void (lines.writableNeedDrain || lines.write(text))
-      let stopKeepAlive = (): void => undefined
-      const keepAlive = (): void => {
-        tell('\n')
-        stopKeepAlive = clock.schedule(CALL_LIMITS.keepAliveMs, keepAlive)
-      }
-      keepAlive()
-      void tools
-        .call({ ...call, onProgress: (progress) => tell(`${JSON.stringify(progress)}\n`) })
-        .then((result) => (result.ok ? answerOf(result.value, '\n') : failureLine(result)))
-        .catch((error: unknown) => {
-          log.error('call failed', { requestId: request.id, error })
-          return failureLine(CALL_BROKE)
+    handler: async (asked) => {
+      const { request, reply, body } = asked
+      const values = writtenArguments(request, body.arguments)
+      if (body.stream)
+        return lineAnswer(asked, async ({ left, tell }) => {
+          const onProgress: ToolCall['onProgress'] = (progress) => tell(`${JSON.stringify(progress)}\n`)
+          const result = await tools.call({ ...toolCallOf(asked, body.id, values, left), onProgress })
+          return result.ok ? answerOf(result.value, '\n') : failureLine(result)
         })
-        .then((last) => {
-          stopKeepAlive()
-          lines.end(last)
-        })
-      return jsonAnswer(reply.header('x-accel-buffering', 'no'), lines, 'application/x-ndjson')
+      const result = await tools.call(toolCallOf(asked, body.id, values, leaving(reply)))
+      if (!result.ok) return result
+      const notes = withWarnings(reply, result.value.notes) as JsonObject
+      return jsonAnswer(reply, answerOf({ ...result.value, notes }))
     },
   })

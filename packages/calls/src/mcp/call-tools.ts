@@ -1,4 +1,5 @@
 /** Tools with which a language model finds and calls the tools of others. Their list is fixed, because clients keep it. */
+import type { WrittenObject } from '@rollcall/protocol'
 import { asOneLine, fail, isJsonObject, isStateless, LIMITS, parseCallJson, textAt } from '@rollcall/protocol'
 import { z } from 'zod'
 import { inUsualForm } from '../result-bytes.ts'
@@ -31,13 +32,23 @@ const CallInput = z.strictObject({
 const ALWAYS_LOADED = { 'anthropic/alwaysLoad': true }
 
 const calling = async (input: z.infer<typeof CallInput>, asker: Asker, onlyReads: boolean): Promise<McpResult> => {
-  const [{ id, arguments: given }, { message, tools, ...caller }] = [input, asker]
+  const [{ id, arguments: given }, { message }] = [input, asker]
   // Some models write the object as a text.
   const value = typeof given === 'string' ? parseCallJson(given) : (given ?? {})
   if (!isJsonObject(value)) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
   const written = typeof given === 'string' ? given : given && textAt(message.text, 'params', 'arguments', 'arguments')
   const text = typeof written === 'string' ? asOneLine(written) : '{}'
-  const result = await tools.call({ id, arguments: { text, value }, onlyReads, ...caller })
+  return callFor(asker, id, { text, value }, onlyReads)
+}
+
+export const callFor = async (
+  asker: Asker,
+  id: string,
+  values: WrittenObject,
+  onlyReads = false,
+): Promise<McpResult> => {
+  const { message, tools, selected: _, ...caller } = asker
+  const result = await tools.call({ id, arguments: values, onlyReads, ...caller })
   return result.ok ? { passed: inUsualForm(result.value, isStateless(message)) } : resultOf(result)
 }
 

@@ -1,13 +1,17 @@
 /** The tools that `/mcp` itself has. */
+
 import type { Call } from '@rollcall/module'
 import type { JsonObject, McpMessage, Result, Tool } from '@rollcall/protocol'
 import type { z } from 'zod'
+import type { SelectedTools } from '../selections/selections.ts'
 import type { Caller, ToolResult, Tools } from '../tools.ts'
 
 /** Who has sent a request, and what. */
 export interface Asker extends Caller, Pick<Call, 'context' | 'request'> {
   readonly message: McpMessage
   readonly tools: Tools
+  /** Present if the caller gets real tools instead of the general ones. */
+  readonly selected: SelectedTools | undefined
 }
 
 /** A result that the node has written, or one of a server. */

@@ -1,10 +1,11 @@
-/** `POST /mcp`: tools with which language models find agents and call tools (Model Context Protocol over HTTP). */
+/** `/mcp`: tools with which language models find agents and call tools (Model Context Protocol over HTTP). */
 
 import { randomUUID } from 'node:crypto'
 import type { Viewer } from '@rollcall/access'
+import { scopeRefusal } from '@rollcall/access'
 import { Ran } from '@rollcall/answers'
 import { ANONYMOUS, allows, scopeDenial } from '@rollcall/core'
-import { bodyText, type Input, jsonAnswer, readDenial } from '@rollcall/http'
+import { bodyText, type Input, jsonAnswer, queryOf, readDenial } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   asOneLine,
@@ -12,20 +13,28 @@ import {
   fail,
   isJsonObject,
   isRequest,
+  isStateless,
   type Json,
   type JsonObject,
   mcpMessageOf,
   objectAt,
   ok,
   parseCallJson,
+  parseSelection,
   type Result,
+  SELECTION_LIMITS,
+  type Selection,
   traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { SelectedTools } from '../selections/selections.ts'
 import type { Tools } from '../tools.ts'
+import type { Watches } from '../watches.ts'
+import { streamListChanges } from './list-changes.ts'
 import { writeAnswer } from './write-answer.ts'
 
-type RouteCall = Call<undefined, undefined, string>
+type Query = { readonly tools: Selection | undefined }
+type RouteCall = Call<undefined, Query, string>
 type Mcp = typeof import('./server.ts')
 
 const SESSION = 'mcp-session-id'
@@ -74,46 +83,122 @@ const oneMessage: Input<string> = {
   },
 }
 
-export const mcpRoute = (tools: Tools): Route => {
-  let mcp: Mcp | undefined
-  return route({
-    id: 'answerMcp',
-    endpoint: 'POST /mcp',
-    ...MCP_ROUTE,
-    isCall: (body) => isCall(parseCallJson(body)),
-    body: oneMessage,
-    docs: {
-      summary: 'Find agents, and find and call tools, with the Model Context Protocol',
-      description:
-        'Tools: find_tools, describe_tool, read_tool, call_tool, search_agents and get_agent. Any node can answer any request. The id of a session only tells the windows of one caller apart.',
-      tag: 'search',
-      responses: { 200: JsonRpcMessage },
-      error: JsonRpcError,
-    },
-    handler: async (call) => {
-      // Most nodes never get such a request, and the library needs several MB.
-      mcp ??= await import('./server.ts')
-      return answer(call, mcp, tools)
-    },
-  })
+/** An empty selection is an error. It is mostly a variable that was not set, and must not give a model all tools. */
+const selectionInQuery: Input<Query> = {
+  schema: () =>
+    Type.Object({
+      tools: Type.Optional(
+        Type.String({
+          description: 'Lists these tools instead of the general ones, such as payments/ledger,support/desk:get_*.',
+        }),
+      ),
+    }),
+  read: (request) => {
+    const { tools: given } = queryOf(request)
+    if (given === undefined) return ok({ tools: undefined })
+    const selection = parseSelection([given].flat().join())
+    return selection.ok ? ok({ tools: selection.value }) : selection
+  },
 }
+
+/** Returns undefined for the general tools. A token that is limited to more tools than a list may have gets those too. */
+const selectedFor = (
+  tools: Tools,
+  { request: { principal }, query }: Pick<RouteCall, 'request' | 'query'>,
+): SelectedTools | undefined => {
+  const selection = query.tools ?? principal.tools
+  const selected = selection && tools.select(selection, principal)
+  return query.tools !== undefined || (selected?.tools.length ?? 0) <= SELECTION_LIMITS.toolsMax ? selected : undefined
+}
+
+const hasSelection = ({ request, query }: Pick<RouteCall, 'request' | 'query'>): boolean =>
+  (query.tools ?? request.principal.tools) !== undefined
+
+export const mcpRoutes = (tools: Tools, watches: Watches): readonly Route[] => {
+  let mcp: Mcp | undefined
+  return [
+    route({
+      id: 'answerMcp',
+      endpoint: 'POST /mcp',
+      ...MCP_ROUTE,
+      isCall: (body) => {
+        const message = parseCallJson(body)
+        // A subscription lasts even longer than a call.
+        return isCall(message) || message?.method === 'subscriptions/listen'
+      },
+      query: selectionInQuery,
+      body: oneMessage,
+      docs: {
+        summary: 'Find agents, and find and call tools, with the Model Context Protocol',
+        description:
+          'Tools: find_tools, describe_tool, read_tool, call_tool, search_agents and get_agent. With a selection, or a token that is limited to one, it lists the selected tools instead. Any node can answer any request. The id of a session only tells the windows of one caller apart.',
+        tag: 'search',
+        responses: { 200: JsonRpcMessage },
+        error: JsonRpcError,
+      },
+      handler: async (call) => {
+        // Most nodes never get such a request, and the library needs several MB.
+        mcp ??= await import('./server.ts')
+        return answer(call, mcp, tools, watches)
+      },
+    }),
+    route({
+      id: 'listenToMcp',
+      endpoint: 'GET /mcp',
+      ...MCP_ROUTE,
+      endless: true,
+      hasHead: false,
+      query: selectionInQuery,
+      docs: {
+        summary: 'Hear when the tools of a selection change',
+        description: 'Answers 405 without a selection, because the general tools never change.',
+        tag: 'search',
+        produces: 'text/event-stream',
+        responses: { 200: Type.String() },
+      },
+      handler: (call) => {
+        const { request, reply } = call
+        if (!hasSelection(call)) {
+          reply.header('allow', 'POST')
+          return fail(
+            'method_not_allowed',
+            'GET is not allowed at /mcp without a selection; it takes POST, from an MCP client',
+          )
+        }
+        const known = request.headers['last-event-id'] ?? request.headers[SESSION]?.toString().split('.')[1]
+        const stamp = (): string => stampOf(selectedFor(tools, call))
+        return scopeRefusal(request.principal) ?? streamListChanges(call, watches, { stamp, known: known?.toString() })
+      },
+    }),
+  ]
+}
+
+const stampOf = (selected: SelectedTools | undefined): string => selected?.stamp ?? 'general'
+
+/** The names of selected tools have two underscores or a hash, so none is among these. */
+const ONLY_READING: readonly unknown[] = ['find_tools', 'describe_tool', 'search_agents', 'get_agent']
 
 const isCall = (message: JsonObject | undefined): boolean =>
   message?.method === 'resources/read' ||
-  (message?.method === 'tools/call' && ['call_tool', 'read_tool'].includes(String(objectAt(message, 'params').name)))
+  (message?.method === 'tools/call' && !ONLY_READING.includes(objectAt(message, 'params').name))
 
-const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<unknown>> => {
+const answer = async (call: RouteCall, mcp: Mcp, tools: Tools, watches: Watches): Promise<Result<unknown>> => {
   const { context, request, reply, body } = call
   const { principal: caller, callerAddress: address } = request
   const value = parseCallJson(body)
   // Only this status makes a client log in, or renew its token.
   if (isCall(value) && caller.id === ANONYMOUS.id && context.login?.hasIssuer())
     return scopeDenial(caller, 'call', 'every call of a tool needs one')
-  const tag = value && allows(caller, 'call') ? followCancellation(call, value, tools) : undefined
+  const denial = call.query.tools && scopeRefusal(caller)
+  if (denial !== undefined) return denial
+  const selected = selectedFor(tools, call)
+  const tag = value && allows(caller, 'call') ? followCancellation(call, value, tools, selected) : undefined
   const message = value && mcpMessageOf(value, asOneLine(body))
   const rejection = mcp.rejectionOf(message, carriedRequestHeaders(request.headers))
   if (rejection !== undefined) return jsonAnswer(reply.code(rejection.statusCode), rejection.body)
   if (message === undefined || !isRequest(message)) return jsonAnswer(reply.code(202), '', 'text/plain; charset=utf-8')
+  if (message.method === 'subscriptions/listen' && isStateless(message) && hasSelection(call))
+    return streamListChanges(call, watches, { stamp: () => stampOf(selectedFor(tools, call)), subscription: message })
   const leaving = new AbortController()
   // The first request waits for the library to load, and its client can leave meanwhile.
   if (request.raw.socket.destroyed) leaving.abort()
@@ -128,6 +213,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
       request,
       message,
       tools,
+      selected,
       onProgress,
       requestId,
       caller,
@@ -144,11 +230,16 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools): Promise<Result<u
 
 /**
  * Before revision 2026-07-28, a client cancels with a request of its own, which has only the number of the call. The id of a
- * session tells two clients with one token apart. No node stores it. Returns the tag for this request.
+ * session tells two clients with one token apart. No node stores it, and it says which list the client began with. Returns the tag for this request.
  */
-const followCancellation = ({ request, reply }: RouteCall, message: JsonObject, tools: Tools): string | undefined => {
+const followCancellation = (
+  { request, reply }: RouteCall,
+  message: JsonObject,
+  tools: Tools,
+  selected: SelectedTools | undefined,
+): string | undefined => {
   const { method, params, id } = message
-  if (method === 'initialize') reply.header(SESSION, randomUUID())
+  if (method === 'initialize') reply.header(SESSION, selected ? `${randomUUID()}.${selected.stamp}` : randomUUID())
   const session = request.headers[SESSION]
   if (session === undefined) return undefined
   const tagOf = (number: Json | undefined): string => JSON.stringify([session, number]).slice(0, TAG_CHARS_MAX)

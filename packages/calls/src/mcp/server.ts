@@ -3,6 +3,7 @@
  * but its server would round the numbers in results, and take more time than the rest of a call. A test compares the answers of both.
  */
 import { type StandardSchemaV1Sync, SUPPORTED_PROTOCOL_VERSIONS, specTypeSchemas } from '@modelcontextprotocol/server'
+import { NOT_USABLE } from '@rollcall/access'
 import {
   fail,
   HANDSHAKE_VERSION,
@@ -13,10 +14,12 @@ import {
   RPC_CODE,
   responseTo,
   STATELESS_VERSION,
+  textAt,
 } from '@rollcall/protocol'
 import { type Pieces, resultPieces } from '../result-bytes.ts'
+import { checkedTools, type SelectedTools } from '../selections/selections.ts'
 import { AGENT_TOOLS } from './agent-tools.ts'
-import { CALL_TOOLS } from './call-tools.ts'
+import { CALL_TOOLS, callFor } from './call-tools.ts'
 import { type Asker, type McpResult, type OwnTool, resultOf } from './own-tool.ts'
 
 export { rejectionOf } from './rejections.ts'
@@ -47,14 +50,27 @@ const MAY_HAVE_RUN = fail('internal_error', 'the call may have run; see the log 
 const rpcError = (code: number, message: string): Outcome => ({ error: { code, message } })
 const infoOf = ({ context }: Asker): JsonObject => ({ name: 'rollcall', version: context.info.version })
 
-const greetingFor = ({ tools, caller }: Asker): JsonObject => ({
+/** A list goes on without a misspelled item, as it does without a server that has never run. The caller has written these names. */
+const lackIn = ({ unmatched }: SelectedTools): string | undefined =>
+  unmatched.length === 0
+    ? undefined
+    : `These items of the selection match no tool that you may use now: ${unmatched.join(', ')}`
+
+const greetingFor = ({ tools, caller, selected }: Asker): JsonObject => ({
   capabilities: { tools: { listChanged: true }, resources: {} },
-  instructions: tools.instructions(caller),
+  instructions: selected === undefined ? tools.instructions(caller) : lackIn(selected),
 })
 
 /** The tools for agents show every service, so they are only for a caller who may read. */
 const toolsFor = ({ sees }: Asker): readonly OwnTool[] =>
   sees === 'usable' ? CALL_TOOLS : [...AGENT_TOOLS, ...CALL_TOOLS]
+
+const callSelected = (asker: Asker, { ids }: SelectedTools): Promise<McpResult> | McpResult => {
+  const { params, text } = asker.message
+  const id = ids.get(String(params.name))
+  if (id === undefined) return resultOf(NOT_USABLE)
+  return callFor(asker, id, { text: textAt(text, 'params', 'arguments') ?? '{}', value: objectAt(params, 'arguments') })
+}
 
 const METHODS: Readonly<Record<string, Method>> = {
   initialize: {
@@ -70,15 +86,24 @@ const METHODS: Readonly<Record<string, Method>> = {
     isStateless: true,
     answer: (_, asker) => ({ own: { supportedVersions: [STATELESS_VERSION], ...greetingFor(asker) } }),
   },
-  // The list of tools never changes.
+  // The general tools never change.
   'subscriptions/listen': {
     isStateless: true,
     answer: () => rpcError(RPC_CODE.internal, 'Subscription limit reached'),
   },
-  'tools/list': { answer: (_, asker) => ({ own: { tools: toolsFor(asker).map(({ definition }) => definition) } }) },
+  'tools/list': {
+    answer: (_, asker) => {
+      if (asker.selected === undefined) return { own: { tools: toolsFor(asker).map(({ definition }) => definition) } }
+      const tools = checkedTools(asker.selected)
+      return tools.ok
+        ? { own: { tools: tools.value } }
+        : rpcError(RPC_CODE.invalidParams, `${tools.code}: ${tools.message}`)
+    },
+  },
   'tools/call': {
     schema: specTypeSchemas.CallToolRequest,
     answer: (params, asker) => {
+      if (asker.selected !== undefined) return callSelected(asker, asker.selected)
       const tool = toolsFor(asker).find(({ definition }) => definition.name === params.name)
       if (tool === undefined) return rpcError(RPC_CODE.invalidParams, `Tool ${params.name} not found`)
       return tool.run(objectAt(params, 'arguments'), asker)

@@ -1,4 +1,5 @@
 /** Reads the answer of a watcher. The node parses the line of each frame, and leaves the body as it is. */
+
 import { partOfHeap } from '@rollcall/http'
 import {
   type Attempt,
@@ -14,6 +15,7 @@ import {
   objectAt,
   ok,
   parseCallJson,
+  parseHandle,
   progressIn,
   RESULT_LINKS_MAX,
   RESULT_TOO_LARGE,
@@ -50,6 +52,7 @@ const frameIn = (value: JsonObject, body: Buffer | undefined): NodeFrame => {
   return {
     head: head || undefined,
     progress: progressIn(objectAt(value, 'progress')),
+    task: parseHandle(value.task) && String(value.task),
     body,
     facts: facts || undefined,
     outcome,

@@ -1,4 +1,5 @@
 /** Asks the guards of a service before a request goes to it. Only a clear yes of each lets the request pass (Q9). */
+
 import { policyOf, scopeOf, serviceIn, teamsOf, titleOfScope } from '@rollcall/access'
 import { type CatalogService, holder, type Principal, type Registry } from '@rollcall/core'
 import {
@@ -17,6 +18,7 @@ import {
   parseCallJson,
   quoteText,
   repeatedNameIn,
+  taskStepOf,
   textAt,
   toolRequest,
   type WrittenObject,
@@ -51,9 +53,11 @@ const isUnguarded = ({ method, value, params }: McpMessage): boolean => {
 export const guardsOf = (
   registry: Registry,
   service: CatalogService,
-  { message, asksFor }: McpCall,
+  { message, session, asksFor }: McpCall,
 ): readonly Guard[] => {
   if (registry.rules.size === 0 || message === undefined || asksFor !== undefined) return []
+  // The node has written these requests, and they carry nothing of the caller either.
+  if (['follow', 'cancel'].includes(taskStepOf({ session })?.kind ?? '')) return []
   const { guards } = policyOf(registry, scopeOf(registry, service))
   return guards.length === 0 || isUnguarded(message) ? [] : guards
 }

@@ -30,11 +30,12 @@ import { type Choice, choicesFor } from './choices.ts'
 import type { Dispatcher } from './dispatch.ts'
 import { FrameReader } from './frames.ts'
 import { Guards, guardsOf } from './guards.ts'
-import { holderOf, type Pin, pinOfTask, unlessGone } from './pinned.ts'
+import { isAgent, type Pin, pinnedChoices, pinOfTask, unlessGone } from './pinned.ts'
 
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
 const SESSION = /^([0-9a-f]{32})\.([\w-]{1,64})$/
 const GONE = notRun('session_ended', 'the instance that held this session is gone; begin a new one')
+const NO_TASKS = notRun('feature_unavailable', 'the watcher of this tool is too old to run it as a task; upgrade it')
 const OTHER_ACCOUNT = 'you have replaced or ended the login with which this began; begin again'
 
 export class CallSender {
@@ -56,11 +57,9 @@ export class CallSender {
     const id = session.kind === 'client' ? session.id : undefined
     const digits = id && SESSION.exec(id)?.[1]
     if (id !== undefined && !digits) return GONE
-    const pin: Pin | undefined = digits ? { digits, gone: GONE } : pinOfTask(registry, service, message)
-    const choices = (): Result<readonly Choice[]> => {
-      const holder = pin && holderOf(registry, service, pin)
-      return pin !== undefined && holder === undefined ? pin.gone : choicesFor(registry, call, service, holder)
-    }
+    const pin: Pin | undefined = digits ? { digits, gone: GONE } : pinOfTask(registry, service, call)
+    const choices = (): Result<readonly Choice[]> =>
+      pin ? pinnedChoices(registry, this.#dispatcher, { call, service, pin }) : choicesFor(registry, call, service)
     const guards = guardsOf(registry, service, call)
     if (guards.length > 0 && message !== undefined) {
       // A guard hears only of calls that the rules allow.
@@ -92,7 +91,8 @@ export class CallSender {
     const terms = this.#termsAt(choice, call)
     if ('code' in terms) return beforeSending(terms)
     const who = callerFields(this.#host.registry, call.caller)
-    const envelope = { instance: entity.id, hasOthers, callId, verb, headers, message, ...who, ...terms }
+    const tasksLast = (isAgent(entity) && this.#host.registry.cluster.allSupport('lasting_tasks')) || undefined
+    const envelope = { instance: entity.id, hasOthers, tasksLast, callId, verb, headers, message, ...who, ...terms }
     const result = await this.#exchange(entity, envelope, call)
     if (result.ok || call.signal.aborted || result.retry === undefined) call.onServed?.(entity)
     return result
@@ -112,8 +112,9 @@ export class CallSender {
     if (!answer.ok) return answer
     let hasBegun = false
     const result = await this.#frames.read(answer.value, (frame) => {
-      const { head } = frame
-      hasBegun ||= head !== undefined
+      const { head, task } = frame
+      hasBegun ||= (head ?? task) !== undefined
+      if (task !== undefined) return void (envelope.tasksLast && call.onTask?.(task))
       if (!head?.session) return call.onFrame(frame)
       return call.onFrame({ ...frame, head: { ...head, session: `${entity.id.slice(-32)}.${head.session}` } })
     })
@@ -133,6 +134,8 @@ export class CallSender {
         permit: permit === UNLIMITED ? undefined : permit.forWatcher(() => toolsOf(entity).keys()),
         session: { ...session, id: session.id?.split('.')[1] },
       }
+    if (session.task !== undefined && !isAgent(entity) && entity.record.profile.callable?.tasks !== true)
+      return NO_TASKS
     if (session.onlyReads && tool !== undefined && !isReadOnly(tool)) return MAY_WRITE
     const definition = tool === undefined ? '' : cachedFingerprint(tool)
     // A window gets no list, so only the called definition matters. With a login, that may be one which only this caller sees.

@@ -1,7 +1,8 @@
 /** Decides for whom `rollcall run` sends heartbeats: a new instance of a service, or the entity of a key file. */
+
 import type { EntityFields, RegisterOptions, Team } from '@rollcall/client'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
-import { foldText, nameProblem, parseFqan, quoteText, type Signer } from '@rollcall/protocol'
+import { foldText, nameProblem, parseFqan, parseServiceSecret, quoteText, type Signer } from '@rollcall/protocol'
 import type { Target } from '@rollcall/watcher/command'
 import { teamInUse } from '../credentials/developer.ts'
 import { entityKey } from '../credentials/entity-key.ts'
@@ -12,6 +13,8 @@ import type { ProfileOptions } from './profile-options.ts'
 
 export interface RunIdentity {
   readonly signer: Signer
+  /** That of the team, or of the secret of the service. */
+  readonly serviceKey?: Signer | undefined
   readonly fields: EntityFields
   readonly proof: Pick<RegisterOptions, 'developerProof' | 'serviceProof' | 'teamService'>
   /** False if the key is that of one endpoint, which alone describes the instance. */
@@ -43,11 +46,11 @@ export const runIdentity = async (
     throw new UsageError(
       'an instance gets a new key at each start: omit --key, --developer-key and --index, or unset ROLLCALL_SERVICE.',
     )
-  const { signer, name, serviceProof } = await keyOf(secret)
+  const { signer, serviceKey, name, serviceProof } = await keyOf(secret)
   requireAddress(name, target)
   if (fields.name !== undefined && foldText(fields.name) !== name)
     throw new UsageError(`an instance has the name of its service, ${name}: omit --name, or unset ROLLCALL_SERVICE.`)
-  return { signer, fields: { ...fields, name }, proof: { serviceProof }, sharesRecord: true }
+  return { signer, serviceKey, fields: { ...fields, name }, proof: { serviceProof }, sharesRecord: true }
 }
 
 const requireAddress = (name: string, { address, command }: Target): void => {
@@ -63,13 +66,15 @@ const teamInstance = (team: Team, name: string, target: Target): RunIdentity => 
     throw new UsageError(`invalid name ${quoteText(name)} of a service of ${team.name}: ${problem}.`)
   requireAddress(name, target)
   const signer = nativeSigner(generateSeed())
-  return { signer, fields: { ...target.fields, name }, proof: team.join(name, signer.publicKey), sharesRecord: true }
+  const proof = team.join(name, signer.publicKey)
+  return { signer, serviceKey: team.signer, fields: { ...target.fields, name }, proof, sharesRecord: true }
 }
 
 const keyOf = async (secret: string) => {
   const { instanceKey } = await import('@rollcall/client/node')
   try {
-    return instanceKey(secret)
+    const parsed = parseServiceSecret(secret)
+    return { ...instanceKey(secret), serviceKey: parsed.ok ? nativeSigner(parsed.value.seed) : undefined }
   } catch (error) {
     throw error instanceof RangeError ? new UsageError(`invalid ROLLCALL_SERVICE: ${error.message}.`) : error
   }

@@ -39,7 +39,7 @@ export const runOne = async (context: Context, words: readonly string[], options
   const hasChild = words.length > 0 && !options.stdio
   const { urls } = context.registries
   const token = registrationToken(context)
-  const { signer, fields, proof, sharesRecord } = await runIdentity(context, profile, target)
+  const { signer, serviceKey, fields, proof, sharesRecord } = await runIdentity(context, profile, target)
   const { type = 'agent', expose, allow } = options
   const id = entityIdOf(type, signer.publicKey)
   const exposure = () => (tunnel && localUrl ? { localUrl, relayUrl: tunnel.url } : undefined)
@@ -73,7 +73,7 @@ export const runOne = async (context: Context, words: readonly string[], options
         want({ ...targetOfOptions({ ...described, options: { ...options, check } }, context.environment), ...own })
       await followRegisteredPort(context.clientOf(urls, signer), id, { onCheck, onRetry: output.onRetry }, signal)
     },
-    self: { signer, register: { type, ...proof }, sharesRecord },
+    self: { signer, serviceKey, register: { type, ...proof }, sharesRecord },
     tunnel,
     child: hasChild
       ? {

@@ -1,11 +1,11 @@
 /** Gives a callable agent a task, and follows that to its end. At a terminal, it asks the user the agent's questions. */
 import type { CallToolResult } from '@modelcontextprotocol/client'
-import { pause, RollcallError, systemClock } from '@rollcall/client'
-import { AGENT_TOOL, type CallProgress, type CallResult, isOpenTask, objectText, taskIn } from '@rollcall/protocol'
+import { ENDS_OF_TASKS, RollcallClient, type Task, type TaskEvent } from '@rollcall/client'
+import { AGENT_TOOL, type JsonObject } from '@rollcall/protocol'
 import { answerTo, canAsk } from '../output/confirm.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
-import { askNode } from './through-node.ts'
+import { asTold } from './through-node.ts'
 import { print } from './tool-result.ts'
 
 export interface Agent {
@@ -27,18 +27,13 @@ export interface AgentCall {
   readonly cancel: true | undefined
 }
 
-/** A wait changes nothing, so it can be repeated at another node. */
-const WAITS_MAX = 4
-const RETRY_MS = 1_000
 const CANCEL_MS = 5_000
+/** Time for a watcher to restart. After that, a person would rather be told. */
+const PATIENCE_MS = 60_000
 const HEARD_CHARS_MAX = 40_000
-const PASSING = ['call_interrupted', 'unreachable', 'agent_offline', 'node_not_ready']
 const SETTLED = ['task_lost', 'tool_error', 'input_required']
-const ENDS: Readonly<Record<string, string>> = {
-  failed: 'the task has failed',
-  rejected: 'the agent has rejected the task',
-  canceled: 'the task was canceled',
-}
+const NOT_SENT = 'your message was not sent, because the task had gone on meanwhile'
+const LEFT = { code: 'canceled', exit: EXIT.failed, message: 'the task was canceled' }
 
 export const callAgent = async (
   context: Context,
@@ -46,53 +41,42 @@ export const callAgent = async (
   asked: AgentCall,
   signal: AbortSignal,
 ): Promise<void> => {
-  const first = firstCallOf(skills, asked)
-  let heard = ''
-  const onProgress = ({ message = '' }: CallProgress): string => {
-    heard = (heard + message).slice(-HEARD_CHARS_MAX)
-    return message
-  }
-  const ask = (values: string, until = signal): Promise<CallResult> =>
-    askNode(context, service, { ...first, arguments: values }, until, onProgress)
-  const wait = (task: string, tries = 1): Promise<CallResult> =>
-    ask(JSON.stringify({ task })).catch(async (error: unknown) => {
-      const mayPass = (error instanceof CommandError || error instanceof RollcallError) && PASSING.includes(error.code)
-      if (!mayPass || signal.aborted || tries === WAITS_MAX) throw error
-      await pause(systemClock, RETRY_MS, signal)
-      return wait(task, tries + 1)
-    })
-  let handle = asked.task
+  const client = new RollcallClient({ ...context.clientOptions(context.registries.urls), taskPatienceMs: PATIENCE_MS })
+  const { skill, input } = firstCallOf(skills, asked)
+  const [target, output] = [`${service}:${skill}`, new TaskOutput(context)]
+  let task = asked.task === undefined ? undefined : client.task(target, asked.task)
   try {
-    for (let result = await ask(first.arguments); ;) {
-      const { task = '', state = 'completed' } = taskIn(result.value) ?? {}
-      handle = task
-      if (state === 'working') {
-        result = await wait(task)
-        continue
-      }
-      await show(context, result, heard)
-      if (isOpenTask(state) && result.value.isError === true) context.warn(NOT_SENT)
+    let isSent = true
+    if (task === undefined) task = await client.startTask(target, input, { signal })
+    else if (asked.cancel) await task.cancel({ signal })
+    else if ((asked.text ?? asked.data) !== undefined) isSent = await task.answer(input, { signal })
+    for (;;) {
+      for await (const event of task.events({ signal })) await output.show(event)
+      const { state, id } = task
       if (state === 'canceled' && asked.cancel) return context.note(LEFT.message)
-      if (!isOpenTask(state)) return endOf(result, state)
-      if (!canAsk(context) || context.json) throw unanswered(task)
+      if (state === 'completed' && isSent) return
+      if (!state.endsWith('_required'))
+        throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: ENDS_OF_TASKS[state] ?? NOT_SENT })
+      if (!isSent) context.warn(NOT_SENT)
+      if (!canAsk(context) || context.json) throw unanswered(id)
       const message = await answerTo(context, '> ', signal)
       if (message === undefined) throw signal.reason ?? new CommandError(LEFT)
-      result = await ask(JSON.stringify({ task, message }))
+      isSent = message === '' || (await task.answer(message, { signal }))
     }
   } catch (error) {
-    const hasLeft = signal.aborted || (error instanceof CommandError && error.code === LEFT.code)
-    if (hasLeft && handle !== undefined)
-      await ask(JSON.stringify({ task: handle, cancel: true }), AbortSignal.timeout(CANCEL_MS)).catch(() =>
-        context.warn(`the task ${handle} could not be canceled`),
-      )
-    else if (handle !== undefined && !SETTLED.includes(Object(error).code))
-      context.note(`the task may go on; to wait for it: rollcall call ${title} --task ${handle}`)
-    throw error
+    if (task !== undefined) await leave(context, title, task, signal.aborted ? LEFT.code : Object(error).code)
+    throw asTold(context, error)
   }
 }
 
-const NOT_SENT = 'your message was not sent, because the task had gone on meanwhile'
-const LEFT = { code: 'canceled', exit: EXIT.failed, message: 'the task was canceled' }
+const leave = async (context: Context, title: string, task: Task, code: string): Promise<void> => {
+  if (code === LEFT.code)
+    await task
+      .cancel({ signal: AbortSignal.timeout(CANCEL_MS) })
+      .catch(() => context.warn(`the task ${task.id} could not be canceled`))
+  else if (!SETTLED.includes(code))
+    context.note(`the task may go on; to wait for it: rollcall call ${title} --task ${task.id}`)
+}
 
 const unanswered = (task: string): CommandError =>
   new CommandError({
@@ -102,43 +86,43 @@ const unanswered = (task: string): CommandError =>
     details: { task },
   })
 
-const endOf = ({ value }: CallResult, state: string): void => {
-  if (value.isError !== true) return
-  const message = ENDS[state] ?? NOT_SENT
-  throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message })
-}
+/** Prints statuses as they come, and the answer once it is whole, because an agent may still replace its chunks. */
+class TaskOutput {
+  readonly #context: Context
+  #heard = ''
+  /** Each result begins with all artifacts, also those that came with an earlier question. */
+  #printed: readonly string[] = []
 
-/** The first line of the last part tells a model what to do next. The others can have statuses that never came as progress. */
-const show = (context: Context, { value, text }: CallResult, heard: string): Promise<void> => {
-  const { content = [], ...rest } = value as unknown as CallToolResult
-  const last = content.at(-1)
-  const news = (last?.type === 'text' ? last.text : '')
-    .split('\n')
-    .slice(1)
-    .filter((line) => !heard.includes(line))
-  // The heading of the statuses is no news by itself.
-  if (news.some((line) => !line.endsWith(':'))) for (const line of news) context.note(line)
-  return print(context, { ...rest, content: content.slice(0, -1) }, text)
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  async show(event: TaskEvent): Promise<void> {
+    const context = this.#context
+    if (event.type === 'status') {
+      this.#heard = (this.#heard + event.text).slice(-HEARD_CHARS_MAX)
+      return context.note(event.text)
+    }
+    if (!('result' in event)) return
+    const { content, notes, json } = event.result
+    const missed = String(notes.statuses ?? '')
+      .split('\n')
+      .filter((line) => !this.#heard.includes(line))
+    for (const line of missed) context.note(line)
+    if (notes.warning !== undefined) context.warn(String(notes.warning))
+    const news = content.filter((part, at) => JSON.stringify(part) !== this.#printed[at])
+    this.#printed = content.slice(0, Number(notes.message_at ?? 0)).map((part) => JSON.stringify(part))
+    return print(context, { content: news } as unknown as CallToolResult, json)
+  }
 }
 
 /** A message goes to the agent as a whole, so any of its skills will do. */
 const firstCallOf = (
   skills: readonly string[],
-  { text, skill, data, task, cancel }: AgentCall,
-): { readonly name: string; readonly arguments: string } => {
+  { text, skill, data, task }: AgentCall,
+): { readonly skill: string; readonly input: JsonObject } => {
   // Without a message, a skill is called like any tool.
   const asTool = text === undefined ? skill : data && skills.find((one) => one === text && skill === undefined)
-  if (asTool && task === undefined) return { name: asTool, arguments: data ?? '{}' }
-  const members = Object.entries({
-    message: JSON.stringify(text),
-    data,
-    task: JSON.stringify(task),
-    cancel: JSON.stringify(cancel),
-  })
-  return {
-    name: skill ?? skills[0] ?? AGENT_TOOL.onlyName,
-    arguments: objectText(
-      members.flatMap(([member, value]) => (value === undefined ? [] : [[member, value] as const])),
-    ),
-  }
+  if (asTool && task === undefined) return { skill: asTool, input: JSON.parse(data ?? '{}') }
+  return { skill: skill ?? skills[0] ?? AGENT_TOOL.onlyName, input: { message: text, data: data && JSON.parse(data) } }
 }

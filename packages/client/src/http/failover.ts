@@ -53,6 +53,11 @@ export class Failover {
     return this.#roster.urls
   }
 
+  /** All registries, beginning with the current one. */
+  get inOrder(): readonly string[] {
+    return inOrder(this.#roster)
+  }
+
   /** Selects the registry that the next request tries first. */
   prefer(registry: string): void {
     this.#roster.goTo(registry)
@@ -94,7 +99,7 @@ export class Failover {
   }
 }
 
-const NEVER_CONNECTED = /\b(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN)\b/
+export const NEVER_CONNECTED: RegExp = /\b(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|connect E[A-Z]+|Connect Timeout)\b/
 
 /** A node whose disk fails holds a revocation in memory, and says so with `may_apply`. */
 const mayHaveArrived = ({ code, message, details }: RollcallError): boolean =>

@@ -29,7 +29,7 @@ export const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
       running.current = new AbortController()
       const answer = await call(id, text, running.current.signal)
       setResult(answer.result)
-      const session = answer.new_session === true ? ' This was your first call in a new session.' : ''
+      const session = answer.notes.new_session === true ? ' This was your first call in a new session.' : ''
       return (answer.result.isError === true ? 'The tool reports an error.' : 'The tool has answered.') + session
     })
   }

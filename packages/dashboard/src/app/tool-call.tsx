@@ -1,6 +1,9 @@
 /** Calls a tool, and shows its result. A stranger wrote that, so it is only ever text or an image. */
+import type { CallClient, ToolError } from '@rollcall/client/calls'
 import type { JSX } from 'preact'
-import { ApiError, request } from './api.ts'
+import { ApiError } from './api.ts'
+import { PREFIX } from './base.ts'
+import { fetchAsUser } from './session.ts'
 import { membersOf } from './tool-arguments.ts'
 
 export type Members = Readonly<Record<string, unknown>>
@@ -8,27 +11,32 @@ export type Members = Readonly<Record<string, unknown>>
 const SHOWN_CHARS_MAX = 200_000
 const PARTS_MAX = 200
 
-interface Answer {
-  readonly result: Members
-  readonly new_session?: boolean
-}
-
 /** Keeps the digits of a number that JavaScript would round. */
 const parseExactly = (text: string): unknown =>
   JSON.parse(text, (_, value, { source }) => (typeof value === 'number' && source ? JSON.rawJSON(source) : value))
 
-export const call = async (id: string, text: string, signal: AbortSignal): Promise<Answer> => {
-  const values = text.trim() || '{}'
-  // The text itself is sent, so this only reports a mistake in it.
-  JSON.parse(values)
-  const body = `{"id":${JSON.stringify(id)},"arguments":${values}}`
-  const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body, signal }
+/** Runs `work` with the client that programs use. @throws ApiError */
+export const withClient = async <T,>(work: (client: CallClient) => Promise<T>, signal?: AbortSignal): Promise<T> => {
+  const { CallClient, RollcallError } = await import('@rollcall/client/calls')
   try {
-    return await request<Answer>('/v1/calls', init, parseExactly)
+    return await work(new CallClient({ registries: [location.origin + PREFIX], fetch: fetchAsUser }))
   } catch (error) {
-    if (!(error instanceof ApiError) || (error.code !== 'unreachable' && error.code !== 'failed')) throw error
-    throw new ApiError(error.code, `${signal.aborted ? 'Canceled.' : error.message} The call may have run.`)
+    if (signal?.aborted) throw new ApiError('canceled', 'Canceled. The call may have run.')
+    throw error instanceof RollcallError ? new ApiError(error.code, error.message) : error
   }
+}
+
+/** Also returns a result that reports an error. */
+export const call = (id: string, text: string, signal: AbortSignal): Promise<{ result: Members; notes: Members }> => {
+  const values = text.trim() || '{}'
+  // The text itself is sent, so this only reports where its mistake is.
+  JSON.parse(values)
+  return withClient(async (client) => {
+    const { json, notes } = await client
+      .call(id, values, { signal })
+      .catch((error: ToolError) => error.result ?? Promise.reject(error))
+    return { result: parseExactly(json) as Members, notes }
+  }, signal)
 }
 
 export const partsOf = ({ content, structuredContent }: Members): readonly Members[] => {

@@ -1,9 +1,11 @@
 /** Gives an agent a task, waits for it, and passes the user's answers on. */
+
+import type { CallClient, Task } from '@rollcall/client/calls'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useAction } from './action.tsx'
 import { membersOf, type Tool } from './tool-arguments.ts'
-import { call, type Members, Part, partsOf } from './tool-call.tsx'
+import { type Members, Part, partsOf, withClient } from './tool-call.tsx'
 
 const OUTCOMES: Readonly<Record<string, string>> = {
   completed: 'The task is completed.',
@@ -14,45 +16,53 @@ const OUTCOMES: Readonly<Record<string, string>> = {
   canceled: 'The task was canceled.',
 }
 
-const taskIn = (result: Members): Members => membersOf(membersOf(result._meta)['rollcall/task'])
-
 export const TaskForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element => {
   const { isRunning, run, result: status } = useAction()
   const [message, setMessage] = useState('')
   const [parts, setParts] = useState<readonly Members[]>([])
-  /** The handle of the task, while that is open. */
-  const [open, setOpen] = useState<unknown>()
+  /** The task, until it has ended. */
+  const [open, setOpen] = useState<Task>()
   const running = useRef<AbortController>(undefined)
   useEffect(() => () => running.current?.abort(), [])
-  const follow = (first: Members): void =>
-    run(async () => {
-      running.current = new AbortController()
-      const { signal } = running.current
-      for (let values = first; ;) {
-        const { result } = await call(id, JSON.stringify(values), signal).catch((error: unknown) => {
-          if (Object(error).code === 'task_lost') setOpen(undefined)
-          throw error
-        })
-        const { task, state } = taskIn(result)
-        setOpen(state === 'working' || String(state).endsWith('_required') ? task : undefined)
-        if (values.message !== undefined) setMessage('')
-        // The last part tells a model what to do next.
-        setParts(partsOf({ content: [result.content].flat().slice(0, -1) }))
-        if (state !== 'working') return OUTCOMES[String(state)] ?? 'The agent has answered.'
-        values = { task }
+  const follow = (step: (client: CallClient, signal: AbortSignal) => Promise<Task>): void => {
+    running.current = new AbortController()
+    const { signal } = running.current
+    const work = async (client: CallClient): Promise<string> => {
+      const task = await step(client, signal)
+      setOpen(task)
+      let made = ''
+      for await (const event of task.events({ signal })) {
+        if (event.type === 'chunk' || event.type === 'reset') {
+          made = event.type === 'chunk' ? made + event.text : ''
+          setParts([{ text: made }])
+        } else if (event.type !== 'status') setParts(partsOf({ content: event.result.content }))
+        if (event.type === 'end') setOpen(undefined)
       }
-    })
+      return OUTCOMES[task.state] ?? 'The agent has answered.'
+    }
+    run(() =>
+      withClient(work, signal).catch((error: unknown) => {
+        if (Object(error).code === 'task_lost') setOpen(undefined)
+        throw error
+      }),
+    )
+  }
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     if (open === undefined) setParts([])
-    follow({ message, task: open })
+    follow(async (client, signal) => {
+      // Without a message, it looks whether the agent has got its authorization.
+      if (open !== undefined && message !== '') await open.answer(message, { signal })
+      const task = open ?? (await client.startTask(id, message, { signal }))
+      setMessage('')
+      return task
+    })
   }
   const cancel = (): void => {
-    const canceling = { task: open, cancel: true }
-    // Leaving the first call cancels its task. A later wait learns of the cancellation by itself.
+    // Leaving before the task has an id cancels it. A running loop learns of the cancellation by itself.
     if (open === undefined) running.current?.abort()
-    else if (!isRunning) follow(canceling)
-    else void call(id, JSON.stringify(canceling), new AbortController().signal).catch(() => running.current?.abort())
+    else if (!isRunning) follow((_, signal) => open.cancel({ signal }).then(() => open))
+    else void open.cancel().catch(() => running.current?.abort())
   }
   const [example] = [membersOf(tool).examples].flat()
   return (

@@ -45,11 +45,11 @@ export const dashboardRoutes = (login: Login | undefined): readonly Route[] => {
     }),
   )
   // One route serves them all, because each route adds to the time of a start.
-  const texts = new Map(files.map(({ path, text }) => [path, text]))
+  const byPath = new Map(files.map((file) => [file.path, file]))
   const etags = new Map<string, string>()
   const assets = pageRoute('/dashboard/:file', ({ request, reply }) => {
     const path = `/dashboard/${(request.params as { readonly file: string }).file}`
-    const text = texts.get(path)
+    const text = byPath.get(path)?.text
     if (text === undefined) return fail('not_found', `no such path: ${cutText(path, 200)}`)
     const etag = etags.get(path) ?? `"${createHash('sha256').update(text).digest('base64url')}"`
     etags.set(path, etag)

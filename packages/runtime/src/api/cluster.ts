@@ -1,4 +1,5 @@
 /** Describes this node and the other members, and accepts decisions of the operator. */
+
 import type { ClusterWarning } from '@rollcall/core'
 import {
   type Ban,
@@ -10,6 +11,7 @@ import {
   type Confirmation,
   type Control,
   deedsOfDecision,
+  featureProblem,
   type History,
   isLeftBehind,
   isRefused,
@@ -21,6 +23,7 @@ import {
   type RegistryState,
   type RequestContext,
 } from '@rollcall/core'
+import type { Feature } from '@rollcall/protocol'
 import {
   type DeveloperId,
   decodeDecision,
@@ -110,6 +113,10 @@ export class ClusterService implements Cluster {
 
   get nodeId(): NodeId {
     return this.#init.state.self
+  }
+
+  allSupport(feature: Feature): boolean {
+    return featureProblem(this.#init.state, [feature]) === undefined
   }
 
   noteTokenless(address: string): void {

@@ -42,14 +42,17 @@ export class EventFeed {
     let cancel = (): void => {}
     const replay = (first: number): void => {
       const oldest = this.#next - this.#ring.length
-      if (first < oldest) listener(this.#gap(oldest))
+      if (first < oldest) listener(this.#gap(oldest, this.#ring[0]?.atMs ?? 0))
       const from = Math.max(first, oldest)
       for (const event of this.#ring.slice(from - oldest, from - oldest + REPLAY_PAGE)) if (isActive) listener(event)
       if (!isActive) return
       if (from + REPLAY_PAGE < this.#next) cancel = this.#clock.schedule(0, () => replay(from + REPLAY_PAGE))
       else this.#listeners.add(listener)
     }
-    replay(since === undefined ? this.#next : this.#after(since))
+    const first = since === undefined ? this.#next : this.#after(since)
+    // Nobody can tell which of the past events are news to that subscriber, and old ones would undo what it reads after the gap.
+    if (first === undefined) listener(this.#gap(this.#next, this.#clock.wallMs()))
+    replay(first ?? this.#next)
     return () => {
       isActive = false
       cancel()
@@ -57,14 +60,15 @@ export class EventFeed {
     }
   }
 
-  /** Returns the number of the event after a cursor; 0, which precedes all events, for cursors of other processes. */
-  #after(cursor: string): number {
+  /** Returns the number of the event after a cursor, or undefined for a cursor of another process. Any other text precedes all events. */
+  #after(cursor: string): number | undefined {
     const [run, digits] = cursor.split('-')
     const number = Number(digits)
-    return run === this.#run && Number.isInteger(number) && number < this.#next ? number + 1 : 0
+    if (!Number.isInteger(number)) return 0
+    return run === this.#run && number < this.#next ? number + 1 : undefined
   }
 
-  #gap(oldest: number): RegistryEvent {
-    return { cursor: `${this.#run}-${oldest - 1}`, type: 'gap', atMs: this.#ring[0]?.atMs ?? 0 }
+  #gap(next: number, atMs: number): RegistryEvent {
+    return { cursor: `${this.#run}-${next - 1}`, type: 'gap', atMs }
   }
 }

@@ -15,6 +15,10 @@ import { acceptsStream, type Outgoing, type Receiver } from '@rollcall/upstream'
 import { type About, type Answer, ToolChannel } from '../sessions/tool-channel.ts'
 import { forEditors } from './agent.ts'
 import type { CalledAgent } from './called-agent.ts'
+import { resultOf } from './report.ts'
+
+/** Tells the watcher the id of a new task. It is not for the client. */
+export const TASK_NOTICE = 'notifications/rollcall/task'
 
 const PROGRESS_CHARS_MAX = 2_000
 
@@ -49,7 +53,10 @@ export class AgentChannel extends ToolChannel {
       const notice = mcpMessageOf({ jsonrpc: '2.0', method: 'notifications/progress', params })
       void receiver.onPart({ message: notice })
     }
-    const wait = { signal, onProgress }
-    return this.#agent.call(this.#caller, isJsonObject(values) ? values : {}, wait, traceIn(headers))
+    const onId = (task: string): void =>
+      void receiver.onPart({ message: mcpMessageOf({ jsonrpc: '2.0', method: TASK_NOTICE, params: { task } }) })
+    const call = { caller: this.#caller, values: isJsonObject(values) ? values : {}, signal, onProgress, onId }
+    const { report, id, wantsCancel } = await this.#agent.call(call, traceIn(headers))
+    return resultOf(report, id, wantsCancel)
   }
 }

@@ -1,12 +1,12 @@
 /** Joins what the watcher knows about an agent with the tasks of its callers. */
 import { randomInt } from 'node:crypto'
-import type { JsonObject, Tool, Trace } from '@rollcall/protocol'
+import type { Tool, Trace } from '@rollcall/protocol'
 import type { Identity } from '@rollcall/upstream'
 import { Fetcher, NotSent, textIn } from '@rollcall/upstream'
 import type { ServedTarget, ServerDescription } from '../types.ts'
 import { endpointOf, instructionsOfAgent, toolsOfAgent } from './agent.ts'
-import type { TaskInit, Wait } from './task.ts'
-import type { AgentTasks } from './tasks.ts'
+import type { TaskInit } from './task.ts'
+import type { AgentTasks, TaskAnswer, TaskCall } from './tasks.ts'
 
 /** Both are as of now. */
 interface Observed {
@@ -41,9 +41,9 @@ export class CalledAgent {
     return toolsOfAgent(this.#entry.description().value)
   }
 
-  /** Returns the result of the tool. @throws Error, or `NotSent` if nothing has run. */
-  async call(caller: string, values: JsonObject, wait: Wait, trace: Trace | undefined): Promise<JsonObject> {
-    return this.#tasks.call(caller, values, wait, () => this.#newTask(trace))
+  /** @throws Error, or `NotSent` if nothing has run. */
+  async call(call: TaskCall, trace: Trace | undefined): Promise<TaskAnswer> {
+    return this.#tasks.call(call, (pod) => this.#newTask(trace, pod))
   }
 
   /** Asks for a task that cannot exist, at the address to which messages go. @throws Error */
@@ -52,15 +52,16 @@ export class CalledAgent {
   }
 
   /** All requests about a task belong to the trace of the call that began it. */
-  #newTask(trace: Trace | undefined): TaskInit {
+  #newTask(trace: Trace | undefined, host?: string): TaskInit {
     const entry = this.#entry
     const [{ agent }, { pods = [] }] = [entry.description(), entry.target()]
     const via = agent?.via
     if (agent === undefined || via === undefined) throw new NotSent('has changed, and its card has not been read yet')
     // A Service of Kubernetes sends each connection to another pod, and only one of them knows the task.
-    const pod = pods[randomInt(Math.max(1, pods.length))]
+    const pod = pods.find(({ hostname }) => hostname === host) ?? pods[randomInt(Math.max(1, pods.length))]
     return {
       agent,
+      pod: pod?.hostname ?? '',
       connect: async () => {
         const { address = '', fields, place, headers, internalHost } = entry.target()
         const url = endpointOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })

@@ -1,5 +1,7 @@
 /** Turns what an agent has said about a task into the result of a tool. */
+import { createHash } from 'node:crypto'
 import { type JsonObject, TASK_META, type TaskState } from '@rollcall/protocol'
+import type { Made } from '../tasks/chunk-feed.ts'
 import type { Question } from './questions.ts'
 
 /** What tells one status of a task from the next. */
@@ -23,12 +25,32 @@ export interface Report {
   readonly caution?: string
   /** MCP content. */
   readonly content: readonly JsonObject[]
+  /** For each artifact, the number of its parts. They are the beginning of the content. */
+  readonly partsMade?: readonly number[]
   /** What the agent has said while it worked, if the content does not repeat it. */
   readonly earlier?: string
 }
 
+/** In an id, this says which question the caller has seen. A stream and a stored task give the same for one question. */
+export const seenOf = (mark: Mark | undefined): string | undefined =>
+  mark &&
+  createHash('sha256')
+    .update(mark.state + (mark.messageId || mark.timestamp + mark.wordsHash + mark.madeHash))
+    .digest('hex')
+    .slice(0, 10)
+
+export const madeIn = ({ content, partsMade = [] }: Report): Made => {
+  let end = 0
+  return partsMade.map((count) => {
+    end += count
+    return content.slice(end - count, end)
+  })
+}
+
 /** A task can report thousands of steps, which would fill the context of a model. */
 const EARLIER_CHARS_MAX = 20_000
+
+export const UNSEEN = 'Your message was not sent, because you had not seen this yet.'
 
 const NOTES: Readonly<Record<TaskState, (task: string) => string>> = {
   working: (task) => `The task is still running. Call again with only ${task} to wait for it, or add "cancel": true.`,
@@ -50,18 +72,41 @@ export const resultOf = (
   wantsCancel = false,
 ): JsonObject => {
   const note = [NOTES[state](`"task": "${handle}"`), remark ?? []].flat().join(' ')
-  const isError = state === 'failed' || state === 'rejected' || (state === 'canceled' && !wantsCancel)
   return {
     content: [...content, { type: 'text', text: note + (caution ? `\n${caution}` : '') + recapOf(earlier) }],
-    ...((isError || remark !== undefined) && { isError: true }),
+    ...((hasFailed(state, wantsCancel) || remark !== undefined) && { isError: true }),
     _meta: { [TASK_META]: { task: handle, state } },
   }
 }
+
+/** For a program, the content is that of the agent alone. */
+export const programResultOf = (
+  { state, content, remark, caution, earlier = '', partsMade = [] }: Report,
+  handle: string,
+  wantsCancel = false,
+): JsonObject => ({
+  content,
+  ...(hasFailed(state, wantsCancel) && { isError: true }),
+  _meta: {
+    [TASK_META]: {
+      task: handle,
+      state,
+      ...(partsMade.length > 0 && { message_at: partsMade.reduce((sum, count) => sum + count) }),
+      ...(remark === UNSEEN && { sent: false }),
+      ...(caution && { warning: caution }),
+      ...(earlier && { statuses: endOf(earlier) }),
+    },
+  },
+})
+
+const hasFailed = (state: TaskState, wantsCancel: boolean): boolean =>
+  state === 'failed' || state === 'rejected' || (state === 'canceled' && !wantsCancel)
+
+const endOf = (earlier: string): string => earlier.slice(-EARLIER_CHARS_MAX).replace(/^[\udc00-\udfff]/, '')
 
 /** Few editors show progress to a model, and an agent may say "Do not ship" there, and end with "Done". */
 const recapOf = (earlier: string): string => {
   if (earlier === '') return ''
   const cut = earlier.length - EARLIER_CHARS_MAX
-  const rest = earlier.slice(-EARLIER_CHARS_MAX).replace(/^[\udc00-\udfff]/, '')
-  return `\nWhile it worked, the agent said${cut > 0 ? ` ${cut} characters that are left out here, and then` : ''}:\n${rest}`
+  return `\nWhile it worked, the agent said${cut > 0 ? ` ${cut} characters that are left out here, and then` : ''}:\n${endOf(earlier)}`
 }

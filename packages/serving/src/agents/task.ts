@@ -2,8 +2,9 @@
  * One task of one caller, and the tasks that follow up on it. Its stream stays open between two waits, because the task that an agent
  * stores says less: it can lack the question or the reason of a failure, and never tells which chunks belong together.
  */
+
 import { EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import { INSTANCE_GONE, isOpenTask, type JsonObject, lostTask, mayHaveRun, notRun } from '@rollcall/protocol'
+import { INSTANCE_GONE, isOpenTask, type JsonObject, lostTask, mayHaveRun, notRun, SEEN_END } from '@rollcall/protocol'
 import {
   following,
   LOST_ANSWER,
@@ -15,11 +16,13 @@ import {
   Unreachable,
   untilAborted,
 } from '@rollcall/upstream'
+import type { Made } from '../tasks/chunk-feed.ts'
+import type { TaskName } from '../tasks/task-ids.ts'
 import type { Agent } from '../types.ts'
 import type { AgentClient } from './agent-client.ts'
 import { AgentError } from './answers.ts'
 import { answerTo } from './questions.ts'
-import type { Mark, Report } from './report.ts'
+import { type Mark, type Report, seenOf, UNSEEN } from './report.ts'
 import { IDLE_STREAMS, type Outcome, type TaskMemory } from './task-memory.ts'
 import { asksTheSame, Turn } from './turn.ts'
 import type { Task, Update } from './updates.ts'
@@ -28,10 +31,21 @@ export interface Wait {
   /** Ends the wait, and not the task. */
   readonly signal: AbortSignal
   readonly onProgress: (text: string) => void
+  /** Called after each event or reading that leaves the task at work. */
+  readonly onUpdate?: (task: AgentTask) => void
+}
+
+/** What comes with a message to a task, apart from its parts. */
+export interface Answering {
+  /** From the id: what the caller has seen. */
+  readonly seen: string | undefined
+  /** A program may repeat an answer, so that is only for the question in its id. And its result has the artifacts of all turns. */
+  readonly isProgram: boolean
 }
 
 export interface TaskInit {
   readonly agent: Agent
+  readonly pod: string
   readonly connect: () => Promise<AgentClient>
 }
 
@@ -59,8 +73,8 @@ const SILENT: Report = {
   content: [],
   remark: 'That is only a guess: the agent has not answered during this wait.',
 }
+const MOVED_ON: Report = { state: 'working', content: [], remark: UNSEEN }
 const LEFT_OPEN = 'The agent has not ended its answer, which may therefore be incomplete.'
-const UNSEEN = 'Your message was not sent, because you had not seen this yet.'
 
 export class AgentTask {
   /** Its end has been told to the caller. */
@@ -89,6 +103,26 @@ export class AgentTask {
     return this.#turn.taskId !== ''
   }
 
+  /** The agent has the latest message, and can be asked for its task from now on. */
+  get isHeld(): boolean {
+    return this.isNamed && this.#turn.isTaken && !this.#turn.endsWithMessage
+  }
+
+  /** Undefined while the agent has said nothing by which the task or its conversation could be found again. */
+  get name(): TaskName | undefined {
+    const { taskId, contextId } = this.#turn
+    return this.isNamed || this.isOver ? { taskId, contextId, pod: this.#init.pod } : undefined
+  }
+
+  /** What the caller has been shown last, for its id. */
+  get seen(): string | undefined {
+    return this.isOver ? SEEN_END : seenOf(this.#shown)
+  }
+
+  get made(): Made {
+    return this.#turn.made
+  }
+
   get hasRequest(): boolean {
     return this.#request !== undefined
   }
@@ -102,11 +136,29 @@ export class AgentTask {
     return this.#send(parts, new Turn(), wait)
   }
 
+  /** Takes a task up that another watcher has begun, or this one before a restart. Returns false if the agent lacks it. @throws Error */
+  async recover({ taskId, contextId }: TaskName, hasSeenEnd: boolean, signal: AbortSignal): Promise<boolean> {
+    ;[this.#turn, this.isOver, this.#hasOwnEnd] = [new Turn(taskId, contextId), hasSeenEnd, taskId === '']
+    if (taskId === '') return true
+    const task = await (await this.#init.connect()).get(taskId, signal)
+    // An agent that counts its tasks gives the same id to another caller after its restart.
+    if (task !== undefined && ['', contextId].includes(task.contextId))
+      return true
+      // Its conversation can go on all the same.
+    ;[this.#turn, this.#hasOwnEnd] = [new Turn('', contextId), true]
+    return hasSeenEnd
+  }
+
   /** Answers the question that the caller has seen, or follows up on a task whose end it has seen. @throws Error */
-  async reply(parts: readonly JsonObject[], wait: Wait): Promise<Report | undefined> {
-    const before = this.#turn
-    if (this.isOver) return this.#send(parts, new Turn('', before.contextId), wait, before.taskId)
-    if (this.#hasOwnEnd || this.#memory.unseen.peek(this))
+  async reply(parts: readonly JsonObject[], { seen, isProgram }: Answering, wait: Wait): Promise<Report | undefined> {
+    const [before, kept] = [this.#turn, this.#memory.unseen.peek(this)]
+    const isExact = isProgram && seen !== undefined && seen !== SEEN_END
+    // The caller has seen it at another watcher.
+    if (seen !== undefined && kept !== undefined && !(kept instanceof Error) && seen === seenOf(kept.mark))
+      this.#told(kept)
+    if (isExact && this.hasRequest) return MOVED_ON
+    if (this.isOver && !isExact) return this.#send(parts, new Turn('', before.contextId), wait, before.taskId)
+    if (this.isOver || this.#hasOwnEnd || this.#memory.unseen.peek(this))
       return this.wait(wait).then((report) => report && { ...report, remark: UNSEEN })
     if (this.hasRequest || !this.isNamed) throw new Refused(BUSY)
     // Read first: Zynd's SDKs start a new task for an id that they have forgotten.
@@ -117,18 +169,21 @@ export class AgentTask {
       throw new NotSent(`does not tell the state of the task: ${reasonOf(error)}`)
     })
     if (this.#turn !== before) throw new Refused(BUSY)
-    const [report, shown] = [task && before.take(task), this.#shown]
+    const report = task && before.take(task)
+    const remembered = isExact && seen !== seenOf(this.#shown) ? undefined : this.#shown
+    const shown = remembered ?? (seen === seenOf(report?.mark) ? report?.mark : undefined)
     before.forget()
     // Only an answer ends a question, so a stored task that still works is behind its stream.
     const isBehind = report === undefined && shown?.state === 'input_required'
-    if (shown !== undefined && (task === undefined || isBehind || asksTheSame(shown, report?.mark)))
-      return this.#send(
-        answerTo(shown.questions, parts),
-        new Turn(before.taskId, before.contextId, report?.mark ?? shown),
-        wait,
-      )
-    if (report === undefined) throw new Refused(BUSY)
-    return { ...this.#told(report), remark: UNSEEN }
+    if (shown !== undefined && (task === undefined || isBehind || asksTheSame(shown, report?.mark))) {
+      const turn = new Turn(before.taskId, before.contextId, report?.mark ?? shown)
+      if (isProgram && task !== undefined) turn.keep(task)
+      this.#shown = shown
+      return this.#send(answerTo(shown.questions, parts), turn, wait)
+    }
+    if (report !== undefined) return { ...this.#told(report), remark: UNSEEN }
+    if (isExact) return MOVED_ON
+    throw new Refused(BUSY)
   }
 
   /** Returns the question or the result, or undefined if the wait has ended first. @throws Error */
@@ -145,6 +200,7 @@ export class AgentTask {
       const known = this.#knownOutcome()
       if (known !== undefined) end(known)
       else if (this.#progress !== '') wait.onProgress(this.#progress)
+      if (known === undefined) wait.onUpdate?.(this)
       await this.#poll(ending.signal).catch((error: Error) => ending.signal.aborted || end(error))
       this.#waiters.delete(waiter)
       this.#rest()
@@ -292,6 +348,7 @@ export class AgentTask {
     const { progress } = turn
     if (progress !== '' && progress !== this.#progress) for (const { onProgress } of this.#waiters) onProgress(progress)
     this.#progress = progress
+    for (const { onUpdate } of this.#waiters) onUpdate?.(this)
     this.#rest()
   }
 
@@ -306,7 +363,7 @@ export class AgentTask {
   #rest(): void {
     if (this.#waiters.size > 0 || (this.hasRequest && !(this.#turn.isTaken && this.isNamed))) return
     const isSmall = this.#turn.chars <= IDLE_STREAMS.charsMax
-    if (isSmall && (this.#request?.isStream || this.#turn.endsWithMessage)) this.#memory.idle.set(this, true)
+    if (isSmall && (this.hasRequest || this.#turn.endsWithMessage)) this.#memory.idle.set(this, true)
     else this.release()
   }
 

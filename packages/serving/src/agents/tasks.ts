@@ -1,19 +1,26 @@
-/** The tasks of the callers of one instance. An agent sees all callers of its watcher as one, so only this table keeps them apart. */
-import { randomBytes } from 'node:crypto'
+/** The tasks of the callers of one instance. An agent sees all callers of its watcher as one, so only this table and the seals keep them apart. */
+
 import { type Clock, pause } from '@rollcall/client'
 import {
   AGENT_TOOL,
-  type EntityId,
-  formatHandle,
-  isJsonObject,
+  type Handle,
+  INSTANCE_GONE,
   type JsonObject,
+  mayHaveRun,
   notRun,
-  parseCallJson,
-  quoteText,
+  parseHandle,
+  SEEN_END,
+  TASK_AWAY,
+  type TaskStep,
   UNKNOWN_TASK,
 } from '@rollcall/protocol'
 import { following, Refused } from '@rollcall/upstream'
-import { type Report, resultOf } from './report.ts'
+import { WITHDRAWN } from '../sessions/tool-channel.ts'
+import { AT_OTHER_INSTANCE, FORGOTTEN, mayBeAnothers } from '../tasks/lost.ts'
+import type { TaskIds } from '../tasks/task-ids.ts'
+import { AgentError } from './answers.ts'
+import { askedIn } from './asked.ts'
+import type { Report } from './report.ts'
 import { AgentTask, type TaskInit, type Wait } from './task.ts'
 import { TaskMemory } from './task-memory.ts'
 
@@ -23,6 +30,25 @@ const IDLE_MS = 3_600_000
 const CANCEL_MS = 10_000
 const WORKING: Report = { state: 'working', content: [] }
 
+/** One call of a skill. */
+export interface TaskCall extends Wait {
+  readonly caller: string
+  readonly values: JsonObject
+  /** Present for a program. */
+  readonly step?: TaskStep['kind'] | undefined
+  /** Gets an id that outlasts this watcher, as soon as a new task has one, or a follower has a worse one. */
+  readonly onId: (id: string) => void
+}
+
+export interface TaskAnswer {
+  readonly report: Report
+  readonly id: string
+  readonly wantsCancel: boolean
+}
+
+/** Describes the agent as of now. @param pod that of a task which has begun. */
+export type DescribeAgent = (pod?: string) => TaskInit
+
 interface Entry {
   readonly caller: string
   readonly task: AgentTask
@@ -30,29 +56,58 @@ interface Entry {
 }
 
 export class AgentTasks {
-  readonly #instance: EntityId
+  readonly #ids: TaskIds
   readonly #clock: Clock
-  /** By handle, in the order of their last use. */
+  /** By the own part of their ids, in the order of their last use. */
   readonly #entries = new Map<string, Entry>()
   readonly #memory = new TaskMemory()
 
-  constructor(instance: EntityId, clock: Clock) {
-    this.#instance = instance
+  constructor(ids: TaskIds, clock: Clock) {
+    this.#ids = ids
     this.#clock = clock
   }
 
-  /** Returns the result of the tool. @param newTask describes the agent as of now. @throws Error, or `NotSent` if nothing has run. */
-  call(caller: string, values: JsonObject, wait: Wait, newTask: () => TaskInit): Promise<JsonObject> {
-    const { parts, handle, cancels } = askedIn(values)
-    return following([wait.signal], async (ending) => {
-      void pause(this.#clock, AGENT_TOOL.waitMs, ending.signal).then(() => ending.abort())
-      const limited = { ...wait, signal: ending.signal }
+  /** A model waits for the outcome, and a program only until the agent has its message. @throws Error, or `NotSent` if nothing has run. */
+  call(call: TaskCall, describe: DescribeAgent): Promise<TaskAnswer> {
+    const { parts, handle, cancels } = askedIn(call.values)
+    const { caller, step, signal: left } = call
+    const given = parseHandle(handle)
+    if (handle !== undefined && given === undefined) throw new Refused(UNKNOWN_TASK)
+    const own = given?.own ?? this.#ids.newOwn()
+    let told: string | undefined
+    return following([left], async (ending) => {
+      if (step !== 'follow') void pause(this.#clock, AGENT_TOOL.waitMs, ending.signal).then(() => ending.abort())
+      const onUpdate = (task: AgentTask): void => {
+        if (task.isHeld && told === undefined && this.#ids.areLasting && (given === undefined || step === 'follow')) {
+          told = this.#ids.format(own, caller, task.name)
+          if (!handle?.startsWith(told)) call.onId(told)
+        }
+        call.onUpdate?.(task)
+        if (task.isHeld && (step === 'start' || step === 'answer')) ending.abort()
+      }
+      const wait = { signal: ending.signal, onProgress: call.onProgress, onUpdate }
+      // Once the node has the id, it knows better whether the caller has left or a connection has broken.
+      const isAbandoned = (): boolean => left.aborted && (told === undefined || left.reason === WITHDRAWN)
       try {
-        const result = await (handle === undefined
-          ? this.#begin(caller, parts, limited, wait.signal, newTask())
-          : this.#continue(caller, handle, cancels ? 'cancel' : parts, limited))
-        wait.signal.throwIfAborted()
-        return result
+        const task = given ? await this.#find(given, caller, describe, wait.signal) : this.#add(own, caller, describe())
+        const answering = { seen: given?.seen, isProgram: step !== undefined }
+        if (given !== undefined && !cancels && parts.length > 0) this.#limitRequests(caller)
+        const report = await (given === undefined
+          ? this.#begin(own, task, parts, wait, isAbandoned)
+          : cancels
+            ? task.cancel(wait)
+            : parts.length > 0
+              ? task.reply(parts, answering, wait)
+              : task.wait(wait))
+        left.throwIfAborted()
+        const name = this.#ids.areLasting || given?.seal !== undefined ? task.name : undefined
+        const id = this.#ids.format(own, caller, name, report?.state === 'working' ? undefined : report && task.seen)
+        return { report: report ?? WORKING, id, wantsCancel: cancels }
+      } catch (error) {
+        const isAway =
+          error instanceof Refused && error.failure === INSTANCE_GONE && (told ?? given?.seal) !== undefined
+        if (!isAway) throw error
+        throw new Refused(parts.length > 0 ? mayHaveRun(TASK_AWAY.code, TASK_AWAY.message) : TASK_AWAY)
       } finally {
         ending.abort()
       }
@@ -65,54 +120,58 @@ export class AgentTasks {
     this.#entries.clear()
   }
 
+  #add(own: string, caller: string, init: TaskInit): AgentTask {
+    this.#makeRoom(caller)
+    return this.#note(own, caller, new AgentTask(init, this.#memory))
+  }
+
   async #begin(
-    caller: string,
+    own: string,
+    task: AgentTask,
     parts: readonly JsonObject[],
     wait: Wait,
-    left: AbortSignal,
-    init: TaskInit,
-  ): Promise<JsonObject> {
-    this.#makeRoom(caller)
-    const [handle, task] = [
-      formatHandle(this.#instance, randomBytes(10).toString('hex')),
-      new AgentTask(init, this.#memory),
-    ]
-    this.#note(handle, caller, task)
-    // Without the handle, nobody could get the result.
+    isAbandoned: () => boolean,
+  ): Promise<Report | undefined> {
+    // Without the id, nobody could get the result.
     const abandon = (): void => {
-      this.#entries.delete(handle)
+      this.#entries.delete(own)
       const canceled = task.cancel({ signal: AbortSignal.timeout(CANCEL_MS), onProgress: () => undefined })
       void Promise.allSettled([canceled]).then(() => task.close())
     }
     const report = await task.begin(parts, wait).catch((error: unknown) => {
-      const isSilent = error instanceof Refused && error.failure.code === 'agent_error' && task.isNamed
-      if (isSilent) return undefined
-      abandon()
+      const failure = error instanceof Refused && task.isNamed ? error.failure : undefined
+      if (failure?.code === 'agent_error') return undefined
+      if (failure !== INSTANCE_GONE || !this.#ids.areLasting) abandon()
       throw error
     })
-    if (left.aborted) abandon()
-    return resultOf(report ?? WORKING, handle)
+    if (isAbandoned()) abandon()
+    return report
   }
 
-  async #continue(
-    caller: string,
-    handle: string,
-    step: readonly JsonObject[] | 'cancel',
-    wait: Wait,
-  ): Promise<JsonObject> {
-    const entry = this.#entries.get(handle)
-    if (entry?.caller !== caller) throw new Refused(UNKNOWN_TASK)
-    const { task } = entry
-    this.#note(handle, caller, task)
-    if (step === 'cancel') return resultOf((await task.cancel(wait)) ?? WORKING, handle, true)
-    if (step.length === 0) return resultOf((await task.wait(wait)) ?? WORKING, handle)
-    this.#limitRequests(caller)
-    return resultOf((await task.reply(step, wait)) ?? WORKING, handle)
+  /** @throws Error */
+  async #find(handle: Handle, caller: string, describe: DescribeAgent, signal: AbortSignal): Promise<AgentTask> {
+    const { own, seen } = handle
+    const held = this.#entries.get(own)
+    if (held?.caller === caller) return this.#note(own, caller, held.task)
+    const name = this.#ids.open(handle, caller)
+    if (name === undefined) throw new Refused(UNKNOWN_TASK)
+    if (mayBeAnothers(name)) throw new Refused(AT_OTHER_INSTANCE)
+    const task = new AgentTask(describe(name.pod), this.#memory)
+    const isKnown = await task.recover(name, seen === SEEN_END, signal).catch((error: unknown) => {
+      if (error instanceof Refused) throw new Refused(notRun(error.failure.code, error.failure.message))
+      if (!(error instanceof AgentError) || !name.isFromHere) throw new Refused(AT_OTHER_INSTANCE)
+      throw new Refused(notRun('agent_error', `the agent does not tell the state of the task: ${error.message}`))
+    })
+    if (!isKnown) throw new Refused(name.isFromHere ? FORGOTTEN : AT_OTHER_INSTANCE)
+    this.#makeRoom(caller)
+    // Another request may have taken it up meanwhile.
+    return this.#note(own, caller, this.#entries.get(own)?.task ?? task)
   }
 
-  #note(handle: string, caller: string, task: AgentTask): void {
-    this.#entries.delete(handle)
-    this.#entries.set(handle, { caller, task, usedMs: this.#clock.monotonicMs() })
+  #note(own: string, caller: string, task: AgentTask): AgentTask {
+    this.#entries.delete(own)
+    this.#entries.set(own, { caller, task, usedMs: this.#clock.monotonicMs() })
+    return task
   }
 
   /** Each request that an agent leaves open holds a connection. @throws Refused */
@@ -133,36 +192,14 @@ export class AgentTasks {
     const hasMost = own.length >= LIMITS.tasksOfCaller
     if (!hasMost && all.length < LIMITS.tasks) return
     const sinceMs = this.#clock.monotonicMs() - IDLE_MS
-    const [handle] =
+    const [oldest] =
       (hasMost ? own : all).find(([, { task, usedMs }]) => !task.isInUse && (task.isOver || usedMs < sinceMs)) ?? []
-    if (handle === undefined)
+    if (oldest === undefined)
       throw full(
         `${hasMost ? `this caller has ${LIMITS.tasksOfCaller}` : `the instance has ${LIMITS.tasks}`} open tasks`,
       )
-    this.#entries.delete(handle)
+    this.#entries.delete(oldest)
   }
 }
 
 const full = (why: string): Error => new Refused(notRun('rate_limited', `${why}; this one was not sent`))
-
-const invalid = (why: string): Error =>
-  new Refused(notRun('validation_failed', `invalid arguments, so nothing was sent: ${why}`))
-
-/** Models write null or an empty text for an argument that they do not need, and an object as a text. @throws Refused */
-const askedIn = (
-  values: JsonObject,
-): { readonly parts: readonly JsonObject[]; readonly handle: string | undefined; readonly cancels: boolean } => {
-  const given = Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null && value !== ''))
-  const { message, data: written, task: handle, cancel = false, ...others } = given
-  const data = typeof written === 'string' ? (parseCallJson(written) ?? written) : written
-  const [other] = Object.keys(others)
-  if (other !== undefined) throw invalid(`unknown argument ${quoteText(other)}; put it into message or data`)
-  if (message !== undefined && typeof message !== 'string') throw invalid('message is not a text')
-  if (data !== undefined && !isJsonObject(data)) throw invalid('data is not an object')
-  if (handle !== undefined && typeof handle !== 'string') throw invalid('task is not a text')
-  if (typeof cancel !== 'boolean') throw invalid('cancel is not true or false')
-  const hasData = data !== undefined && Object.keys(data).length > 0
-  const parts = [...(message === undefined ? [] : [{ text: message }]), ...(hasData ? [{ data }] : [])]
-  if (handle === undefined && (cancel || parts.length === 0)) throw invalid(`missing "${cancel ? 'task' : 'message'}"`)
-  return { parts, handle, cancels: cancel }
-}

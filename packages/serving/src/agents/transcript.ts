@@ -1,4 +1,5 @@
 /** All that an agent has made and said in one turn, and which of it is the answer. */
+import type { Made } from '../tasks/chunk-feed.ts'
 import { type Part, textPart, wordsOf } from './parts.ts'
 import { addWithoutRepeats, passagesOf } from './passages.ts'
 import type { Report } from './report.ts'
@@ -29,6 +30,10 @@ export class Transcript {
   /** The content of the latest artifact. */
   get lastMade(): string {
     return flat([...this.#artifacts.values()].at(-1) ?? [])
+  }
+
+  get made(): Made {
+    return [...this.#artifacts.values()].map((parts) => parts.map(({ block }) => block))
   }
 
   /** Only the first part of an appended chunk continues a text. */
@@ -96,7 +101,7 @@ export class Transcript {
   }
 
   /** @param last the parts of the message that ends the turn. Without them and without artifacts, all that was said is the answer. */
-  answer(last: readonly Part[]): Pick<Report, 'content' | 'earlier'> {
+  answer(last: readonly Part[]): Pick<Report, 'content' | 'earlier' | 'partsMade'> {
     const made = [...this.#artifacts.values()].flat()
     const known = new Set([...made.map(keyOf), flat(made)].map((text) => text.trim()))
     const final = [...made, ...withoutThoughts(last).filter((part) => !known.has(keyOf(part).trim()))]
@@ -106,6 +111,7 @@ export class Transcript {
     const files = rest.filter((part) => wordsOf(part) === '')
     return {
       content: [...final, ...files].map(({ block }) => block),
+      partsMade: [...this.#artifacts.values()].map(({ length }) => length),
       earlier: rest.map(wordsOf).filter(Boolean).join('\n'),
     }
   }

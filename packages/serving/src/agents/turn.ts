@@ -1,5 +1,7 @@
 /** Follows a task between one message and the agent's next question, or the end of the task. */
+
 import { createHash } from 'node:crypto'
+import type { Made } from '../tasks/chunk-feed.ts'
 import { type Part, textPart, wordsOf } from './parts.ts'
 import { addWithoutRepeats, passagesOf } from './passages.ts'
 import { questionsIn } from './questions.ts'
@@ -59,6 +61,15 @@ export class Turn {
 
   get chars(): number {
     return this.#transcript.chars + this.#messageChars
+  }
+
+  get made(): Made {
+    return this.#transcript.made
+  }
+
+  /** Makes the artifacts of the earlier turns part of this one. */
+  keep({ artifacts }: Task): void {
+    this.#transcript.restore(artifacts)
   }
 
   get endsWithMessage(): boolean {

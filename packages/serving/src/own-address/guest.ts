@@ -1,4 +1,5 @@
 /** Serves a client from a session that the watcher has begun: that of a shared server, or that of a caller without sessions. */
+
 import {
   changedMessage,
   HANDSHAKE_VERSION,
@@ -13,6 +14,7 @@ import {
 } from '@rollcall/protocol'
 import type { McpClient } from '@rollcall/upstream'
 import { acceptsStream, type Greeting, type Outgoing, SUBSCRIPTION, untilAborted } from '@rollcall/upstream'
+import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import type { Reply } from './reply.ts'
 
 /** Each would change the session of the others, or does not exist in a session without a handshake. */
@@ -42,7 +44,8 @@ export const serveGuest = async (
     method !== 'notifications/progress' &&
     objectAt(params, '_meta')[SUBSCRIPTION] === undefined
   const pass = (one: McpMessage): Promise<void> | undefined => reply.onPart({ message: withIdsOf(message, one) })
-  const onNotification: typeof pass = (one) => (acceptsStream(sent.headers) && !isAnybodys(one) ? pass(one) : undefined)
+  const onNotification: typeof pass = (one) =>
+    one.method === TASK_NOTICE || (acceptsStream(sent.headers) && !isAnybodys(one)) ? pass(one) : undefined
   await pass(
     await session.ask(message, { signal, headers: Object.fromEntries(headers), callerHeaders, onNotification }),
   )

@@ -1,4 +1,5 @@
 /** The answer to one request at the own address of a service, on its way to the node. */
+
 import { EndpointFault } from '@rollcall/client'
 import {
   type AnswerHead,
@@ -13,6 +14,7 @@ import {
 } from '@rollcall/protocol'
 import type { HeaderMap, Part, Receiver } from '@rollcall/upstream'
 import { eventPieces, fieldOf } from '@rollcall/upstream'
+import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import type { Incoming } from '../exchange.ts'
 import { cleanText, type Offer, toClient } from './offered.ts'
 
@@ -67,6 +69,7 @@ export class Reply implements Receiver {
 
   onPart({ message: sent, rest }: Part): Promise<void> | undefined {
     if (this.isOver) return undefined
+    if (sent?.method === TASK_NOTICE) return this.#write({ task: String(sent.params.task) })
     const asked = this.#asked
     const message = sent && toClient(sent, asked, this.#offer())
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined

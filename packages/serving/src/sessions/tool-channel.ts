@@ -24,6 +24,9 @@ import { type Channel, following, type Outgoing, type Receiver } from '@rollcall
 const CAPABILITIES = { tools: {} }
 const UNCACHED = { ttlMs: 0, cacheScope: 'private' }
 
+/** The reason of the signal of a call whose caller has said that it no longer wants it. A broken connection has another. */
+export const WITHDRAWN: Error = new EndpointFault('was canceled by its caller')
+
 export interface About {
   readonly name: string
   readonly version: string
@@ -107,6 +110,6 @@ export abstract class ToolChannel implements Channel {
 
   #cancel(id: string | undefined): void {
     const [only, other] = [...this.#open].filter(([, its]) => its === id)
-    if (other === undefined) only?.[0].abort(new EndpointFault('was canceled by its caller'))
+    if (other === undefined) only?.[0].abort(WITHDRAWN)
   }
 }

@@ -1,6 +1,7 @@
 /** The tools of one session. They can differ from those in the registry, and reading them before each call would cost the server more than the call. */
+
 import { EndpointFault } from '@rollcall/client'
-import { meaningOfTool, type Tool } from '@rollcall/protocol'
+import { type Json, type JsonObject, meaningOfTool, objectAt, type Tool } from '@rollcall/protocol'
 import type { McpClient } from '@rollcall/upstream'
 import { following, isToolsChange, listTools, untilAborted, withoutSecrets } from '@rollcall/upstream'
 import type { Admitted } from '../exchange.ts'
@@ -16,6 +17,8 @@ export interface SessionTool {
   /** As a record would show it. */
   readonly shown: Tool
   readonly fingerprint: string
+  /** `required` or `optional` if it runs as a task. No record has this, so that it changes no fingerprint. */
+  readonly taskSupport: Json | undefined
 }
 
 interface List {
@@ -23,6 +26,7 @@ interface List {
   /** A call of an API follows its latest document, so a list from an earlier one is of no use. */
   readonly api: Api | undefined
   readonly known: Map<string, SessionTool>
+  readonly taskSupport: ReadonlyMap<unknown, Json>
   /** Undefined while it is being read. */
   read?: { readonly tools: readonly Tool[]; readonly atMs: number }
 }
@@ -67,17 +71,22 @@ export class SessionTools {
     this.#list = undefined
   }
 
-  #findIn({ read, known }: List, name: string): SessionTool | undefined {
+  #findIn({ read, known, taskSupport }: List, name: string): SessionTool | undefined {
     const live = known.has(name) ? undefined : read?.tools.find((tool) => tool.name === name)
     if (live !== undefined) {
       const shown = withoutSecrets(live, this.#secrets)
-      known.set(name, { live, shown, fingerprint: meaningOfTool(shown) })
+      known.set(name, { live, shown, fingerprint: meaningOfTool(shown), taskSupport: taskSupport.get(name) })
     }
     return known.get(name)
   }
 
   #newList(): List {
-    const list: List = { reading: this.#read(), api: this.#server.api, known: new Map() }
+    const taskSupport = new Map<unknown, Json>()
+    const reading = this.#read((tool) => {
+      const support = objectAt(tool, 'execution').taskSupport
+      if (support !== undefined) taskSupport.set(tool.name, support)
+    })
+    const list: List = { reading, api: this.#server.api, known: new Map(), taskSupport }
     list.reading.then(
       (tools) => (list.read = { tools, atMs: this.#server.clock.monotonicMs() }),
       () => (this.#list = this.#list === list ? undefined : this.#list),
@@ -86,7 +95,7 @@ export class SessionTools {
     return list
   }
 
-  async #read(): Promise<readonly Tool[]> {
+  async #read(onTool: (tool: JsonObject) => void): Promise<readonly Tool[]> {
     const [client, { clock, timeoutMs, local, agent }] = [this.#client, this.#server]
     if (agent !== undefined) return agent.tools()
     const onTools = this.#wasRead ? undefined : local?.onFirstList.bind(local)
@@ -98,7 +107,7 @@ export class SessionTools {
         else ending.abort(new Silent(`no answer within ${timeoutMs / 1_000} s`))
       }
       let cancel = clock.schedule(timeoutMs, onLate)
-      return (await listTools(client, ending.signal, onTools).finally(() => cancel())).tools ?? []
+      return (await listTools(client, ending.signal, onTools, onTool).finally(() => cancel())).tools ?? []
     })
   }
 }

@@ -1,4 +1,5 @@
 /** `call_tool`, `rollcall call` and the dashboard: a request in a session in which the watcher is the server's client. */
+
 import {
   type CallFailure,
   calledTool,
@@ -8,6 +9,7 @@ import {
   MAY_WRITE,
   type McpMessage,
   mayHaveRun,
+  mcpMessageOf,
   notRun,
   objectAt,
   progressIn,
@@ -21,10 +23,13 @@ import {
   type WindowSession,
   withRetry,
 } from '@rollcall/protocol'
-import { type McpClient, MESSAGE_BYTES_MAX } from '@rollcall/upstream'
+import { type AskOptions, type McpClient, MESSAGE_BYTES_MAX } from '@rollcall/upstream'
+import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
+import { agentStep } from '../tasks/agent-step.ts'
+import { ToolTask } from '../tasks/tool-task.ts'
 import { type SessionTool, SessionTools } from './session-tools.ts'
 
 const ASKS_FOR_INPUT: readonly unknown[] = [RPC_CODE.missingCapability, RPC_CODE.urlElicitation]
@@ -80,27 +85,42 @@ export class ToolExchange implements Exchange {
   async send(session: Session, link: Link, { signal }: AbortController): Promise<Served> {
     const { envelope, server, access, write } = this.#request
     const [client, name] = [link.client as McpClient, calledTool(this.#message)]
-    const refusal = name === undefined ? undefined : this.#refusalOf(session, name)
+    const { task: step } = this.#window
+    // A task goes on although the definition of its tool has changed.
+    const refusal = name === undefined || step?.id !== undefined ? undefined : this.#refusalOf(session, name)
     if (refusal !== undefined) return refusal
+    if (step !== undefined && server.agent !== undefined) {
+      const result = await agentStep(this.#request, server.agent, step, signal)
+      return this.#answer(client, mcpMessageOf({ jsonrpc: '2.0', id: 0, result }), false)
+    }
     const { refusals } = client
     if (client.channel.isStateful) session.on({ kind: 'call_sent' })
-    const response = await client
-      .askInRounds(this.#message, {
-        signal,
-        headers: envelope.headers,
-        inputSchema: this.#tool?.live.inputSchema,
-        callerHeaders: server.target.isShared === true ? access?.callerHeaders : undefined,
-        onNotification: ({ method, params }) =>
-          method === 'notifications/progress' ? write({ progress: progressIn(params) ?? { progress: 0 } }) : undefined,
-      })
-      .catch((error: unknown) => {
-        // The next call then begins with a listing, which shows without harm whether the session still works.
-        if (!signal.aborted) SessionTools.of(client, this.#request).forget()
-        throw error
-      })
+    const response = await this.#ask(client, {
+      signal,
+      headers: envelope.headers,
+      inputSchema: this.#tool?.live.inputSchema,
+      callerHeaders: server.target.isShared === true ? access?.callerHeaders : undefined,
+      onNotification: ({ method, params }) => {
+        if (method === TASK_NOTICE) return write({ task: String(params.task) })
+        return method === 'notifications/progress'
+          ? write({ progress: progressIn(params) ?? { progress: 0 } })
+          : undefined
+      },
+    }).catch((error: unknown) => {
+      // The next call then begins with a listing, which shows without harm whether the session still works.
+      if (!signal.aborted) SessionTools.of(client, this.#request).forget()
+      throw error
+    })
     // Servers have many words for a session that they have lost.
     if (!client.channel.isPipe && errorIn(response)) SessionTools.of(client, this.#request).forget()
     return this.#answer(client, response, client.refusals > refusals)
+  }
+
+  #ask(client: McpClient, options: AskOptions): Promise<McpMessage> {
+    const [{ task: step }, support] = [this.#window, this.#tool?.taskSupport]
+    if (step !== undefined) return new ToolTask(this.#request, client, options).step(step, support)
+    if (support === 'required') return new ToolTask(this.#request, client, options).run()
+    return client.askInRounds(this.#message, options)
   }
 
   /** For a process, the node adds how to restart it. */
@@ -149,7 +169,10 @@ export class ToolExchange implements Exchange {
     }
     const notes = {
       ...(tool !== undefined && isFirstResult(client, envelope.caller) && { new_session: true }),
-      ...(hasFailed && (await breaksSchema(tool?.live, objectAt(this.#message.params, 'arguments'))) && schema),
+      ...(hasFailed &&
+        this.#window.task?.id === undefined &&
+        (await breaksSchema(tool?.live, objectAt(this.#message.params, 'arguments'))) &&
+        schema),
       ...(needsInput && asking),
     }
     const text = textAt(response.text, 'result') ?? '{}'

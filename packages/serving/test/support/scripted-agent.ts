@@ -1,4 +1,5 @@
 /** An HTTP server that answers as a test tells it to, and a caller who reaches it as a watcher does. */
+
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
@@ -6,7 +7,9 @@ import { taskIn } from '@rollcall/protocol'
 import { ManualClock } from '@rollcall/testkit'
 import { agentOf } from '../../src/agents/agent.ts'
 import { CalledAgent } from '../../src/agents/called-agent.ts'
+import { resultOf } from '../../src/agents/report.ts'
 import { AgentTasks } from '../../src/agents/tasks.ts'
+import { TaskIds } from '../../src/tasks/task-ids.ts'
 
 const IDS = { taskId: 'one', contextId: 'talk' }
 const partsOf = (parts) => parts.map((one) => (typeof one === 'string' ? { text: one } : one))
@@ -48,7 +51,7 @@ export const scriptedAgent = async (
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const [address, clock] = [`http://127.0.0.1:${server.address().port}`, new ManualClock()]
   const supportedInterfaces = [{ url: '/', protocolBinding: binding, protocolVersion: version }]
-  const tasks = new AgentTasks(`zns:${'a'.repeat(32)}`, clock)
+  const tasks = new AgentTasks(new TaskIds(`zns:${'a'.repeat(32)}`, new Uint8Array(32), () => address), clock)
   const description = { agent: agentOf(card ?? { supportedInterfaces, capabilities: { streaming } }) }
   const agent = new CalledAgent({ description: () => description, target: () => ({ address, fields: {} }) }, tasks)
   t.after(() => {
@@ -56,7 +59,9 @@ export const scriptedAgent = async (
     server.close().closeAllConnections()
   })
   const call = async (values, onProgress = () => undefined) => {
-    const result = await agent.call('ann', values, { signal: AbortSignal.timeout(60_000), onProgress })
+    const signal = AbortSignal.timeout(60_000)
+    const { report, id, wantsCancel } = await agent.call({ caller: 'ann', values, signal, onProgress })
+    const result = resultOf(report, id, wantsCancel)
     const texts = result.content.map((block) => block.text ?? block.name ?? block.resource.uri)
     return { ...taskIn(result), isError: result.isError === true, note: texts.pop(), texts }
   }

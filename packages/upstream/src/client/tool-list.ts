@@ -31,13 +31,19 @@ export interface Listed {
 /** Gets the first page of each reading, as the server wrote it. */
 type OnTools = (tools: Json | undefined) => void
 
-export const listTools = async (client: McpClient, signal: AbortSignal, onTools?: OnTools): Promise<Listed> => {
+/** @param onTool gets each tool as the server wrote it, with the members that no record has. */
+export const listTools = async (
+  client: McpClient,
+  signal: AbortSignal,
+  onTools?: OnTools,
+  onTool?: (tool: JsonObject) => void,
+): Promise<Listed> => {
   const instructions = textIn(client.greeting.instructions)
   if (client.greeting.capabilities.tools === undefined) return { tools: [], instructions, isPrivate: false }
   let previous = ''
   // Pages are no snapshot, so a list of several counts once it was the same twice.
   for (let reads = 0; reads < READS_MAX; reads++) {
-    const { tools, pages, isPrivate } = await readPages(client, signal, onTools)
+    const { tools, pages, isPrivate } = await readPages(client, signal, onTools, onTool)
     const listed = { ...fittingTools(tools), offersTools: true, instructions, isPrivate }
     if (pages === 1) return listed
     const text = JSON.stringify(listed)
@@ -53,7 +59,12 @@ export const listedPart = (tool: JsonObject): JsonObject => ({
   ...(!isForModels(tool) && { _meta: { ui: pick(objectAt(tool, '_meta', 'ui'), ['visibility']) } }),
 })
 
-const readPages = async (client: McpClient, signal: AbortSignal, onTools: OnTools | undefined) => {
+const readPages = async (
+  client: McpClient,
+  signal: AbortSignal,
+  onTools: OnTools | undefined,
+  onTool?: (tool: JsonObject) => void,
+) => {
   const [tools, seen]: [JsonObject[], Set<string>] = [[], new Set()]
   let [bytes, isPrivate, params] = [0, false, {}]
   for (let pages = 1; pages <= PAGES_MAX; pages++) {
@@ -69,7 +80,10 @@ const readPages = async (client: McpClient, signal: AbortSignal, onTools: OnTool
     seen.add(names)
     bytes += response.text.length
     if (bytes > MESSAGE_BYTES_MAX) throw tooMuch()
-    for (const tool of page.tools) if (isJsonObject(tool)) tools.push(listedPart(tool))
+    for (const tool of page.tools.filter(isJsonObject)) {
+      onTool?.(tool)
+      tools.push(listedPart(tool))
+    }
     isPrivate ||= page.cacheScope === 'private'
     // An empty text is a cursor, too.
     if ((page.nextCursor ?? null) === null) return { tools, pages, isPrivate }

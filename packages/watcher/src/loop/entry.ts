@@ -1,6 +1,7 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
+
 import type { Entity } from '@rollcall/client'
-import { type CallObstacle, entityIdOf, type JsonObject, parseDeveloperId } from '@rollcall/protocol'
+import { type CallObstacle, entityIdOf, type JsonObject, parseDeveloperId, taskKeyText } from '@rollcall/protocol'
 import { ServedInstance, ServerLogins, withoutOwnersSecrets } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
 import { adviceOnOffer, adviceOnService } from '../offers/advice.ts'
@@ -264,7 +265,7 @@ export class Entry {
   }
 
   #offer(entity: Entity, isNew: boolean): void {
-    const { watcher, signer, token } = this.#rules
+    const { watcher, signer, token, serviceKey = signer } = this.#rules
     const { id } = this.publisher
     if (!isNew && this.#logins.kind !== undefined && entity.tools_count) this.#shared.logins?.warnIfMissing()
     // Only the record tells the team of an instance that has a secret.
@@ -275,6 +276,7 @@ export class Entry {
       id,
       team,
       logins: this.#logins,
+      taskKey: serviceKey.sign(taskKeyText(String(entity.service_id))),
       target: () => this.#target,
       description: () => this.#description,
       observer: () => this.#observer,

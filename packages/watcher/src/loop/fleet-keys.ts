@@ -89,6 +89,7 @@ export class FleetKeys {
     return {
       ...this.#registration(signer),
       watcher: this.ownRules.signer,
+      serviceKey: access?.team.signer,
       ...(access && service && { register: access.team.join(service, signer.publicKey), token: access.token }),
       // What only the server knows is left out while it does not tell, so that the registry keeps it.
       fieldsOf: async (target, { fields, isWhole, path }) => {

@@ -14,6 +14,7 @@ const TEXTS_MAX = 16
 
 export class OwnRecord implements RecordRules {
   readonly signer: Self['signer']
+  readonly serviceKey: Self['serviceKey']
   readonly register: Self['register']
   readonly #id: EntityId
   readonly #sharesRecord: boolean
@@ -22,8 +23,9 @@ export class OwnRecord implements RecordRules {
   #texts: readonly string[] = []
   #suffix = ''
 
-  constructor({ signer, register, sharesRecord }: Self, registry: Registry) {
+  constructor({ signer, serviceKey, register, sharesRecord }: Self, registry: Registry) {
     this.signer = signer
+    this.serviceKey = serviceKey
     this.register = register
     this.#id = entityIdOf(register.type ?? 'agent', signer.publicKey)
     this.#sharesRecord = sharesRecord

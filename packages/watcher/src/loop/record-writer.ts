@@ -21,6 +21,8 @@ import { withTokenMark } from './token-mark.ts'
 export interface RecordRules extends Registration {
   /** Key of the watcher that vouches for the entry. */
   readonly watcher?: Signer
+  /** That of the team, or of the secret of the service. Unlike the key of an instance, it outlasts each restart. */
+  readonly serviceKey?: Signer | undefined
   fieldsOf(target: Target, described: Described, signal: AbortSignal): Promise<EntityFields>
   /** Returns true if `fieldsOf` now gives fields to which this refusal does not apply. */
   avoids?(error: RollcallError): boolean

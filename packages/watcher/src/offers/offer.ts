@@ -61,7 +61,7 @@ export const obstacleOfAgent = ({ callable, isCallableByDefault }: Target, agent
 export const offeredFields = (target: Target, described: Described): EntityFields => {
   const { fields, isWhole, agent } = described
   if (target.callable === undefined) return {}
-  const { same_as: proof, ...callable }: Callable = { ...target.callable, envelope: true }
+  const { same_as: proof, ...callable }: Callable = { ...target.callable, envelope: true, tasks: true }
   const takesCalls = !isWhole || typeof fields.transport === 'string' || target.openapi !== undefined
   if (agent === undefined) return { callable: takesCalls ? callable : null }
   const { resources: _resources, roots: _roots, ...offer } = callable

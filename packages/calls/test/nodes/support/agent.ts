@@ -27,7 +27,7 @@ const FILES = [
 ]
 const fromAgent = (text) => ({ messageId: randomUUID(), role: 'ROLE_AGENT', parts: [{ text }] })
 
-export const startAgent = async ({ version = '1.0', streaming = true, skills = SKILLS, more = {} } = {}) => {
+export const startAgent = async ({ version = '1.0', streaming = true, skills = SKILLS, more = {}, work } = {}) => {
   const events = new EventEmitter().setMaxListeners(0)
   const [ran, canceled, headers] = [[], [], []]
   const execute = async ({ taskId, contextId, task, userMessage }, bus) => {
@@ -41,6 +41,10 @@ export const startAgent = async ({ version = '1.0', streaming = true, skills = S
     const make = (made, append = false) => {
       const update = { taskId, contextId, append, artifact: { artifactId: 'result', parts: made } }
       bus.publish(AgentEvent.artifactUpdate(TaskArtifactUpdateEvent.fromJSON(update)))
+    }
+    if (work !== undefined) {
+      bus.publish(AgentEvent.task(task ?? Task.fromJSON({ id: taskId, contextId, status: { state: 1 } })))
+      return work({ taskId, text: parts[0].text, isAnswer: task !== undefined, status, make })
     }
     if (word === 'ponder') await once(events, 'release')
     if (word === 'chat' || word === 'ponder')
@@ -96,6 +100,12 @@ export const startAgent = async ({ version = '1.0', streaming = true, skills = S
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {
     ...{ url: `http://127.0.0.1:${server.address().port}`, ran, canceled, headers },
+    /** Returns the text of the artifacts of a task in its store. */
+    stored: async (id) => {
+      const request = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'GetTask', params: { id } })
+      const { result } = await rpc.handle(request, new ServerCallContext({ requestedVersion: '1.0' }))
+      return (result.artifacts ?? []).flatMap(({ parts }) => parts.map(({ text }) => text)).join('')
+    },
     release: () => events.emit('release'),
     /** As after a restart. */
     forget: () => {
@@ -124,3 +134,43 @@ export const SHORT_WAITS =
   'const later = setTimeout; globalThis.setTimeout = (f, ms, ...a) => later(f, ms === 45000 ? 1000 : ms, ...a)'
 
 export const taskOf = ({ _meta }) => _meta['rollcall/task']
+
+/**
+ * An agent that writes a report in chunks, and asks a question in the middle. The report begins with the message, and has the answer.
+ * @param next is awaited before each chunk but the first, with the message that has begun the task.
+ */
+export const startAuthor = async (next, chunks = 4, options = {}) => {
+  const titles = new Map()
+  const work = async ({ taskId, text, isAnswer, status, make }) => {
+    if (!isAnswer) titles.set(taskId, text)
+    status('WORKING')
+    make([{ text: `${text} ` }], isAnswer)
+    for (let count = 1; count < chunks / 2; count++) {
+      await next(titles.get(taskId))
+      if (agent.canceled.includes(taskId)) return
+      make([{ text: `${isAnswer ? 'b' : 'a'}${count} ` }], true)
+    }
+    if (isAnswer) status('COMPLETED')
+    else status('INPUT_REQUIRED', 'Which year?')
+  }
+  const skills = [{ id: 'report', name: 'report', description: 'Researches and writes a report.', tags: [] }]
+  const agent = await startAgent({ work, skills, more: { name: 'author', description: 'Writes reports.' }, ...options })
+  /** Returns the messages of the task that began with this one. */
+  const runsOf = (title) => agent.ran.filter(({ taskId }) => titles.get(taskId) === title)
+  return { ...agent, runsOf }
+}
+
+/** Lets a test decide when an author writes its next chunk. */
+export const newPen = () => {
+  const [events, allowed] = [new EventEmitter().setMaxListeners(0), new Map()]
+  return {
+    next: async (title) => {
+      while (!allowed.get(title)) await once(events, title)
+      allowed.set(title, allowed.get(title) - 1)
+    },
+    allow: (title, count = 1) => {
+      allowed.set(title, (allowed.get(title) ?? 0) + count)
+      events.emit(title)
+    },
+  }
+}

@@ -3,6 +3,7 @@ import type {
   DeveloperId,
   EntityId,
   EntryCounts,
+  Feature,
   NodeId,
   NodeMode,
   Result,
@@ -59,6 +60,8 @@ export interface Cluster {
     /** Returns the tokens that expire soon, and that this node or a connected one has seen lately. */
     expiring(): readonly ClusterToken[]
   }
+  /** Returns true if no member can lack this feature. */
+  allSupport(feature: Feature): boolean
   /** Notes that a request from this address was refused because it had no token. */
   noteTokenless(address: string): void
   /** Shows a warning about this node, which only a part outside the runtime can know of. Undefined ends it. */

@@ -1,0 +1,150 @@
+/**
+ * Sends the requests of calls and tasks, whose answers are lines of JSON. Unlike `Failover`, it tries another node only if the first
+ * one provably has not run the request.
+ */
+import { CALL_LIMITS, callFailureIn, type JsonObject, Lines, parseCallJson } from '@rollcall/protocol'
+import type { Clock } from '../clock.ts'
+import { errorOfAnswer, RollcallError } from '../errors.ts'
+import { chunksOf, type Fetch, reasonOf } from '../http/exchange.ts'
+import { type Failover, NEVER_CONNECTED, summary } from '../http/failover.ts'
+import { Watchdog } from '../http/watchdog.ts'
+
+export interface CallRequest {
+  readonly path: string
+  /** JSON text. Without it, the request only reads. */
+  readonly body?: string
+  /** The node answers at once, and then keeps the connection alive. */
+  readonly isStream: boolean
+  readonly signal: AbortSignal | undefined
+}
+
+export interface Line {
+  /** As it was written, because `value` has large numbers rounded. */
+  readonly text: string
+  readonly value: JsonObject
+}
+
+interface TransportInit {
+  readonly failover: Failover
+  /** Adds the token. */
+  readonly fetch: Fetch
+  readonly clock: Clock
+}
+
+/** A node that has answered so lately gets a call without being asked first. */
+const FRESH_MS = 1_000
+const STREAM_SILENCE_MS = 3 * CALL_LIMITS.keepAliveMs
+/** A node waits for a tunnel, for guards, and then 45 s for an agent. */
+const STEP_SILENCE_MS = 90_000
+/** The node puts a few members around a result. */
+const LINE_CHARS_MAX = 2 * CALL_LIMITS.resultBytesMax
+/** These are about one node, and not about the call. */
+const OF_NODE: ReadonlySet<string> = new Set(['unreachable', 'node_not_ready', 'overloaded', 'storage_unavailable'])
+
+const withRan = (error: RollcallError, ran: 'no' | 'maybe'): RollcallError =>
+  new RollcallError(error.code, error.message, { ...error, cause: error.cause, ran })
+
+export const brokenCall = (registry: string, reason: string): RollcallError =>
+  new RollcallError('call_interrupted', `the connection to ${registry} broke: ${reason}. The call may have run`, {
+    registry,
+    ran: 'maybe',
+  })
+
+export class CallTransport {
+  readonly #init: TransportInit
+  #heardMs = Number.NEGATIVE_INFINITY
+
+  constructor(init: TransportInit) {
+    this.#init = init
+  }
+
+  /** Returns the first line for which `isLast` returns true. @throws RollcallError with `ran`, or the reason of the signal. */
+  async send(request: CallRequest, isLast: (line: Line) => boolean = () => true): Promise<Line> {
+    const failures: RollcallError[] = []
+    for (const registry of await this.nodes(request.signal)) {
+      try {
+        let last: Line | undefined
+        // Reading to the end keeps the connection for the next call.
+        for await (const line of this.lines(registry, request)) if (isLast(line)) last = line
+        if (last !== undefined) return last
+        throw brokenCall(registry, 'the answer has no result')
+      } catch (error) {
+        if (!(error instanceof RollcallError) || error.ran !== 'no' || !OF_NODE.has(error.code)) throw error
+        failures.push(error)
+      }
+    }
+    throw withRan(summary(failures), 'no')
+  }
+
+  /** Returns the nodes in the order in which to try them. A call that goes to one which hangs could not be repeated. */
+  async nodes(signal: AbortSignal | undefined): Promise<readonly string[]> {
+    const { failover, clock } = this.#init
+    if (failover.registries.length > 1 && clock.monotonicMs() - this.#heardMs > FRESH_MS) {
+      const asked = await failover.request({ method: 'GET', path: '/ready', signal })
+      // A node that is not ready for everything may still pass calls.
+      if (!asked.ok && asked.error.http === undefined) throw withRan(asked.error, 'no')
+    }
+    return failover.inOrder
+  }
+
+  /** Lets the next request begin at the node after this one. */
+  leave(registry: string): void {
+    const { failover } = this.#init
+    failover.prefer(registry)
+    failover.prefer(failover.inOrder[1] ?? registry)
+    this.#heardMs = Number.NEGATIVE_INFINITY
+  }
+
+  /** Yields the lines of one answer of one node. @throws RollcallError with `ran`, or the reason of the signal. */
+  async *lines(registry: string, { path, body, isStream, signal }: CallRequest): AsyncGenerator<Line> {
+    const { failover, fetch, clock } = this.#init
+    const silenceMs = isStream ? STREAM_SILENCE_MS : STEP_SILENCE_MS
+    const watchdog = new Watchdog(clock, silenceMs, signal)
+    try {
+      const posted = body !== undefined && { method: 'POST', headers: { 'content-type': 'application/json' }, body }
+      const response = await fetch(registry + path, { ...posted, redirect: 'error', signal: watchdog.signal })
+      if (!response.ok || response.body === null) throw refusalIn(response, await response.text(), registry)
+      failover.prefer(registry)
+      const [decoder, lines] = [new TextDecoder(), new Lines(LINE_CHARS_MAX)]
+      for await (const chunk of chunksOf(response.body)) {
+        watchdog.restart(silenceMs)
+        this.#heardMs = clock.monotonicMs()
+        const complete = lines.push(decoder.decode(chunk, { stream: true }))
+        if (complete === undefined) throw new Error('a line is too long')
+        for (const text of complete) if (text !== '') yield lineOf(text, response, registry)
+      }
+    } catch (error) {
+      signal?.throwIfAborted()
+      const failure = errorOf(error, registry, watchdog.signal.aborted)
+      if (OF_NODE.has(failure.code) || failure.code === 'call_interrupted') this.#heardMs = Number.NEGATIVE_INFINITY
+      throw failure
+    } finally {
+      watchdog.stop()
+    }
+  }
+}
+
+const errorOf = (error: unknown, registry: string, isSilent: boolean): RollcallError => {
+  // Without `ran`, the token could not be read.
+  if (error instanceof RollcallError) return error.ran === undefined ? withRan(error, 'no') : error
+  const reason = isSilent ? 'the node has stopped answering' : reasonOf(error)
+  if (!NEVER_CONNECTED.test(reason)) return brokenCall(registry, reason)
+  return new RollcallError('unreachable', `${registry}: ${reason}`, { registry, cause: error, ran: 'no' })
+}
+
+const refusalIn = ({ status, headers }: Response, body: string, registry: string): RollcallError => {
+  const error = errorOfAnswer({ status, body, registry, retryAfter: headers.get('retry-after') })
+  const told = error.requestId === undefined ? undefined : parseCallJson(body)?.ran
+  // A proxy may have passed the request on before it failed.
+  if (told === undefined && error.requestId === undefined && status >= 500) return brokenCall(registry, error.message)
+  return withRan(error, told === 'maybe' ? told : 'no')
+}
+
+const lineOf = (text: string, { headers }: Response, registry: string): Line => {
+  const value = parseCallJson(text)
+  if (value === undefined) throw new Error('the answer is not that of a node')
+  const failure = callFailureIn(value)
+  if (failure === undefined) return { text, value }
+  const [{ code, message, details, ran }, requestId] = [failure, headers.get('x-request-id') ?? undefined]
+  throw new RollcallError(code, message, { registry, requestId, details: details as JsonObject | undefined, ran })
+}
