@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { test } from 'node:test'
 import { serve } from '../../../test/clients/support/mcp-servers.ts'
 import { until, within } from '../../../test/e2e/support/wait.ts'
-import { askNode } from '../src/call/through-node.ts'
+import { callThroughNode } from '../src/call/through-node.ts'
 import { watcherTokens } from '../src/fleet/tokens.ts'
 import { Context } from '../src/program/context.ts'
 import type { Desk } from './command.ts'
@@ -73,8 +73,7 @@ test('a watcher and a call through a node have the login too', async (t) => {
   await logIn()
   const context = contextAt(desk)
   assert.equal(await watcherTokens(context).registry.token(), savedLogins(desk)[0].token)
-  t.mock.method(context, 'client', () => ({ registry: node.url, service: async () => undefined }))
-  const call = askNode(context, { service_id: 'none' }, { name: 'a', arguments: '{}' }, t.signal, String)
+  const call = callThroughNode(context, 'none', { name: 'a', arguments: '{}' }, t.signal)
   await assert.rejects(call, { code: 'service_not_found' })
 })
 

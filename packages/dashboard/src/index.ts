@@ -27,12 +27,12 @@ const VENDOR = {
 /** The client has too many modules to be served one by one. The page loads it with its first call. */
 const CLIENT = { '@rollcall/client/calls': '/dashboard/call-client.js' } as const
 
-/** Only a checkout runs this. The installed program has the result. */
+/** Only a checkout runs this, which has the tools for development. The installed program has the result. */
 const bundleClient = (): string => {
-  const { buildSync }: typeof import('esbuild') = createRequire(import.meta.url)('esbuild')
+  const { buildSync } = createRequire(import.meta.url)('esbuild')
   const entryPoints = Object.keys(CLIENT).map((specifier) => fileURLToPath(import.meta.resolve(specifier)))
   const { outputFiles } = buildSync({ entryPoints, bundle: true, format: 'esm', minify: true, write: false })
-  return outputFiles.map(({ text }) => text).join('')
+  return outputFiles[0].text
 }
 
 /** The modules that the parser of events imports from its own folder. No module of ours may have these names. */

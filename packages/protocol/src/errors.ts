@@ -292,7 +292,8 @@ export const ERRORS = {
     http: 409,
     exit: 4,
     retryable: false,
-    meaning: 'The instance of the agent that had the task is gone or has forgotten it, or the caller has no such task.',
+    meaning:
+      'The agent has forgotten the task, no instance that could have it is left, or the caller has no such task.',
     remedy: 'Find out what the task has already done, and then begin a new one.',
   },
   login_required: {

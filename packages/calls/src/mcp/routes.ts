@@ -20,14 +20,13 @@ import {
   objectAt,
   ok,
   parseCallJson,
-  parseSelection,
   type Result,
   SELECTION_LIMITS,
   type Selection,
   traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { SelectedTools } from '../selections/selections.ts'
+import { type SelectedTools, selectionIn } from '../selections/selections.ts'
 import type { Tools } from '../tools.ts'
 import type { Watches } from '../watches.ts'
 import { streamListChanges } from './list-changes.ts'
@@ -96,7 +95,7 @@ const selectionInQuery: Input<Query> = {
   read: (request) => {
     const { tools: given } = queryOf(request)
     if (given === undefined) return ok({ tools: undefined })
-    const selection = parseSelection([given].flat().join())
+    const selection = selectionIn([given].flat().join())
     return selection.ok ? ok({ tools: selection.value }) : selection
   },
 }
@@ -108,7 +107,7 @@ const selectedFor = (
 ): SelectedTools | undefined => {
   const selection = query.tools ?? principal.tools
   const selected = selection && tools.select(selection, principal)
-  return query.tools !== undefined || (selected?.tools.length ?? 0) <= SELECTION_LIMITS.toolsMax ? selected : undefined
+  return query.tools !== undefined || (selected?.count ?? 0) <= SELECTION_LIMITS.toolsMax ? selected : undefined
 }
 
 const hasSelection = ({ request, query }: Pick<RouteCall, 'request' | 'query'>): boolean =>

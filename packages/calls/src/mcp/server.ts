@@ -15,6 +15,7 @@ import {
   responseTo,
   STATELESS_VERSION,
   textAt,
+  withTextAt,
 } from '@rollcall/protocol'
 import { type Pieces, resultPieces } from '../result-bytes.ts'
 import { checkedTools, type SelectedTools } from '../selections/selections.ts'
@@ -34,7 +35,8 @@ export interface McpResponse {
   readonly error?: RpcError
 }
 
-type Outcome = McpResult | { readonly error: RpcError }
+/** `listed` is a list of tools in JSON. */
+type Outcome = McpResult | { readonly listed: string } | { readonly error: RpcError }
 
 interface Method {
   /** Absent if both generations of MCP have it. */
@@ -95,9 +97,7 @@ const METHODS: Readonly<Record<string, Method>> = {
     answer: (_, asker) => {
       if (asker.selected === undefined) return { own: { tools: toolsFor(asker).map(({ definition }) => definition) } }
       const tools = checkedTools(asker.selected)
-      return tools.ok
-        ? { own: { tools: tools.value } }
-        : rpcError(RPC_CODE.invalidParams, `${tools.code}: ${tools.message}`)
+      return tools.ok ? { listed: tools.value } : rpcError(RPC_CODE.invalidParams, `${tools.code}: ${tools.message}`)
     },
   },
   'tools/call': {
@@ -148,6 +148,10 @@ export const respond = async (asker: Asker): Promise<McpResponse> => {
     : {}
   const meta = isStateless(message) ? { [`${MCP_META}serverInfo`]: infoOf(asker) } : undefined
   const end = `,"jsonrpc":"2.0","id":${JSON.stringify(message.value.id)}}`
+  if ('listed' in outcome)
+    return {
+      pieces: ['{"result":', withTextAt(JSON.stringify({ ...members, _meta: meta }), ['tools'], outcome.listed), end],
+    }
   if ('own' in outcome)
     return { pieces: ['{"result":', JSON.stringify({ ...outcome.own, ...members, _meta: meta }), end] }
   // Scripts parse the content, so that is the server's alone. Our notes go into `_meta`, under the names that they have in the API.

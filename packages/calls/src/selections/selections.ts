@@ -17,6 +17,7 @@ import {
   type JsonObject,
   matchesPattern,
   ok,
+  parseSelection,
   type Result,
   SELECTION_LIMITS,
   type Selected,
@@ -28,12 +29,14 @@ import { idOfTool, toolsOf } from '../tool-id.ts'
 import { listedTool } from './listed-tool.ts'
 import { listedName } from './tool-names.ts'
 
-/** The lists that are kept. Their definitions are mostly shared with the parsed tools. */
+/** Of all lists that are kept. */
 const KEPT_CHARS_MAX = 4 * 1024 * 1024
 
 export interface SelectedTools {
-  /** Those that the caller may use, sorted by name. */
-  readonly tools: readonly JsonObject[]
+  /** Of the tools that the caller may use. */
+  readonly count: number
+  /** Their definitions, as a list in JSON. */
+  readonly text: string
   /** The ids of the selected tools by their listed names, also of those that the caller may not use, whose calls then say why. */
   readonly ids: ReadonlyMap<string, string>
   /** The items that give the caller no tool. */
@@ -42,6 +45,13 @@ export interface SelectedTools {
   readonly stamp: string
   readonly chars: number
 }
+
+const texts = new WeakMap<Selection, string>()
+const parsed = new LruMap<string, Result<Selection>>(100)
+
+/** A client sends the same text with each request, and parsing fifty items takes longer than the rest of a list. */
+export const selectionIn = (text: string): Result<Selection> =>
+  text.length > SELECTION_LIMITS.bytesMax ? parseSelection(text) : parsed.getOrCompute(text, () => parseSelection(text))
 
 export class Selections {
   readonly #registry: Registry
@@ -58,7 +68,7 @@ export class Selections {
     const basis = [this.#offers.all(), this.#registry.rules.version]
     if (basis.some((one, at) => one !== this.#basis[at])) this.#kept.clear()
     this.#basis = basis
-    const key = `${rightsOf(caller)}\n${formatSelection(selection)}`
+    const key = `${rightsOf(caller)}\n${texts.getOrInsertComputed(selection, formatSelection)}`
     return this.#kept.getOrCompute(key, () => this.#select(selection, caller, key.length))
   }
 
@@ -84,7 +94,7 @@ export class Selections {
     const tools = [...listed].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, tool]) => tool)
     const text = JSON.stringify(tools)
     const stamp = createHash('sha256').update(text).digest('hex').slice(0, 12)
-    return { tools, ids, unmatched, stamp, chars: keyChars + text.length + 200 * ids.size }
+    return { count: tools.length, text, ids, unmatched, stamp, chars: keyChars + text.length + 200 * ids.size }
   }
 
   /** Returns those that run, healthy ones first. A service that is down keeps the tools of the instance that ran last. */
@@ -101,17 +111,17 @@ export class Selections {
 }
 
 /** The same words for a tool that does not exist and for one that the caller may not use. */
-export const checkedTools = ({ tools, unmatched }: SelectedTools): Result<readonly JsonObject[]> => {
+export const checkedTools = ({ count, text, unmatched }: SelectedTools): Result<string> => {
   const { toolsMax } = SELECTION_LIMITS
-  if (tools.length === 0)
+  if (count === 0)
     return fail(
       'tool_not_found',
       `the selection ${unmatched.join(',')} matches no tool that you may use; \`rollcall tools\` lists them`,
     )
-  return tools.length <= toolsMax
-    ? ok(tools)
+  return count <= toolsMax
+    ? ok(text)
     : fail(
         'validation_failed',
-        `the selection matches ${tools.length} tools, and the limit is ${toolsMax}; select fewer, or use /mcp without a selection, where a model searches them`,
+        `the selection matches ${count} tools, and the limit is ${toolsMax}; select fewer, or use /mcp without a selection, where a model searches them`,
       )
 }

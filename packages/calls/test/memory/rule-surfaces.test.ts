@@ -2,9 +2,11 @@
  * Walks every route and MCP method that shows or calls a tool, at a full node and at an edge node. A new route or tool of this
  * module fails the test until it is listed here, with its answer to a caller whom a rule refuses.
  */
+
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
 import { startAgent } from '../nodes/support/agent.ts'
 import { startLedger } from '../nodes/support/ledger.ts'
 import { plainClient } from '../nodes/support/servers.ts'
@@ -89,6 +91,46 @@ const send = async (url, token, body) => {
   }
 }
 const atCalls = (url, token) => Promise.all(IDS.map((id) => send(`${url}/v1/calls`, token, { id, arguments: VALUES })))
+const AGENT = 'payments/translator'
+/** Walks the four routes. A caller who is refused has no task, and tries with that of the member. */
+const atTasks = async (url, token) => {
+  const post = (path, body, who = token) => send(`${url}/v1/tasks${path}`, who, { id: AGENT, ...body })
+  const started = await post('', { arguments: { message: 'which?' } })
+  const task = token === member ? JSON.parse(started.text).task : membersTask
+  const events = await fetch(`${url}/v1/tasks/events?id=${AGENT}&task=${task}`, {
+    headers: { authorization: `Bearer ${token}` },
+  })
+  const followed = { text: await events.text(), isNamed: true }
+  assert.equal(followed.text.includes('Formal or informal?'), token === member, followed.text)
+  const answers = [await post('/answer', { task, arguments: { message: 'really?' } }), await post('/cancel', { task })]
+  assert.deepEqual(
+    answers.map(({ text }) => 'error' in JSON.parse(text)),
+    [token !== member, token !== member],
+  )
+  return [started, followed, ...answers]
+}
+const { task: membersTask } = await eventually('a task', async () => {
+  const started = JSON.parse(
+    (await send(`${b.url}/v1/tasks`, member, { id: AGENT, arguments: { message: 'which?' } })).text,
+  )
+  return started.task && started
+})
+const atCallable = async (url, token) => {
+  const states = new RollcallClient({ registries: [url], token }).watchCallable(
+    SERVICES.map((name) => `payments/${name}`),
+  )
+  const seen = await Array.fromAsync(SERVICES, async () => (await states.next()).value)
+  await states.return()
+  assert.deepEqual(
+    seen.map(({ callable }) => callable),
+    [true, token === member, token === member],
+  )
+  return [{ text: JSON.stringify(seen) }]
+}
+const atSelection = async (url, token) => {
+  const session = plainClient(`${url}/mcp?tools=${SERVICES.map((name) => `payments/${name}`)}`, token)
+  return [await session.begin(), await session.send({ id: 1, method: 'tools/list' })]
+}
 const atRefused = (method) => (url, token) =>
   Promise.all(
     ['payroll', 'translator'].map(async (name) => {
@@ -104,7 +146,13 @@ const ROUTES = {
   sendToService: atOwnAddress,
   listenToService: atRefused('GET'),
   endServiceSession: atRefused('DELETE'),
+  listenToMcp: atSelection,
   callTool: atCalls,
+  startTask: atTasks,
+  followTask: 'with startTask',
+  answerTask: 'with startTask',
+  cancelTask: 'with startTask',
+  watchCallable: atCallable,
   findTools: 'in the table',
   describeTool: 'in the table',
   explainAccess: 'in the table',
@@ -176,7 +224,7 @@ for (const [where, node] of Object.entries({ 'a full node': b, 'an edge node': e
     const before = ran().length
     const seen = (await walk(node, member)).map(({ text }) => text).join()
     for (const pattern of [...REFUSED_TEXTS, ...REFUSED_NAMES]) assert.match(seen, pattern)
-    assert.equal(ran().length - before, 10)
+    assert.equal(ran().length - before, 12)
   })
 
   test(`at ${where}, each reader learns what it may call itself, also from a list that readers share`, async () => {

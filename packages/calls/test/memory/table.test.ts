@@ -105,8 +105,16 @@ const RULES = {
   },
 }
 
-const useAtMcp = async (node, token, name, values) => {
-  const { result } = await plainClient(`${node.url}/mcp`, token).ask('tools/call', { name, arguments: values })
+const SELECTED = '?tools=payments/ledger'
+const isLimited = (token) =>
+  Object.entries(CALLERS).some(([name, one]) => name.startsWith('limited') && one.token === token)
+const selectedAt = async (node, token, query) => {
+  const { result } = await plainClient(`${node.url}/mcp${query}`, token).ask('tools/list')
+  return (result?.tools ?? []).flatMap(({ name }) => /^payments_ledger_(.*)/.exec(name)?.[1] ?? [])
+}
+
+const useAtMcp = async (node, token, name, values, query = '') => {
+  const { result } = await plainClient(`${node.url}/mcp${query}`, token).ask('tools/call', { name, arguments: values })
   return result?.isError ? undefined : result?.content[0].text
 }
 const ownAddress = async (node, token) => {
@@ -116,7 +124,11 @@ const ownAddress = async (node, token) => {
 
 const ENTRANCES = {
   'POST /v1/calls': (node, token, tool) => accountAt(node.url, token).call(`payments/ledger:${tool}`),
-  call_tool: (node, token, tool) => useAtMcp(node, token, 'call_tool', { id: `payments/ledger:${tool}` }),
+  '/mcp': (node, token, tool) =>
+    isLimited(token)
+      ? useAtMcp(node, token, `payments_ledger_${tool}`, {})
+      : useAtMcp(node, token, 'call_tool', { id: `payments/ledger:${tool}` }),
+  'a selection': (node, token, tool) => useAtMcp(node, token, `payments_ledger_${tool}`, {}, SELECTED),
   '/mcp/TEAM/NAME': async (node, token, tool) => {
     const session = await ownAddress(node, token)
     await session?.call(tool)
@@ -137,9 +149,10 @@ const LISTS = {
       async (tool) =>
         (await accountAt(node.url, token).ask('GET', `/v1/tools/definition?id=payments/ledger:${tool}`)).callable,
     ),
-  find_tools: async (node, token) =>
-    callableIn(JSON.parse((await useAtMcp(node, token, 'find_tools', { query: 'account' })) ?? '{}')),
 }
+
+const foundAtMcp = async (node, token) =>
+  callableIn(JSON.parse((await useAtMcp(node, token, 'find_tools', { query: 'account' })) ?? '{}'))
 
 const can = async (node, asker, words) => {
   const variables = { ROLLCALL_TOKEN: asker, ROLLCALL_REGISTRY_URL: node.url }
@@ -185,6 +198,10 @@ for (const [title, { policy, change, tools = {}, relay = [], isDown }] of Object
           )
         }
         for (const [where, list] of Object.entries(LISTS)) cell(where, (await list(node, token)).sort(), passing)
+        // A list of real tools keeps those that are down.
+        cell('the list of a selection', await selectedAt(node, token, SELECTED), allowed)
+        if (isLimited(token)) cell('the list of /mcp', await selectedAt(node, token, ''), allowed)
+        else cell('find_tools', (await foundAtMcp(node, token)).sort(), passing)
         const session = await ownAddress(node, token)
         const own = session && (await session.ask('tools/list')).result.tools
         await session?.send(undefined, {}, 'DELETE')
