@@ -1,4 +1,5 @@
 /** A node of the latest release would ignore a selection and a guard, so it must never meet one. The tests build on each other. */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,7 +8,9 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { RollcallClient } from '@rollcall/client'
 import { StoreView } from '@rollcall/store-level'
+import { startAgent } from '../../packages/calls/test/nodes/support/agent.ts'
 import { operatorOf } from '../access/policy-support.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
@@ -54,19 +57,23 @@ await old.ready()
 const { run, done, apply } = operatorOf(keyFile, () => current)
 await done('team create payments')
 const token = await done('team token payments -q')
-const servers = await new ManyServers().start()
+const [servers, agent] = [await new ManyServers().start(), await startAgent()]
 const site = createServer((_, response) => response.end('shop')).listen(0, '127.0.0.1')
 await once(site, 'listening')
 ends.push(
   () => servers.stop(),
+  agent.close,
   () => site.close().closeAllConnections(),
 )
-// Both programs prefer the old node.
-for (const words of [
-  ['--name', 'ledger', '--url', `${servers.url}/mcp/ledger`, '--callable'],
-  ['--name', 'shop', '--expose', `${site.address().port}`],
+// All programs prefer the old node.
+for (const [program, ...words] of [
+  [ROLLCALL, '--name', 'agent', '--url', agent.url, '--callable'],
+  [release, '--name', 'old-agent', '--url', agent.url, '--callable'],
+  [release, '--name', 'old-ledger', '--url', `${servers.url}/mcp/old`, '--callable'],
+  [ROLLCALL, '--name', 'ledger', '--url', `${servers.url}/mcp/ledger`, '--callable'],
+  [ROLLCALL, '--name', 'shop', '--expose', `${site.address().port}`],
 ]) {
-  const args = [ROLLCALL, 'run', ...words, '--token', token, '--registry', old.url, '--registry', current.url]
+  const args = [program, 'run', ...words, '--token', token, '--registry', old.url, '--registry', current.url]
   const child = spawn(process.execPath, args, { env: { PATH: process.env.PATH, HOME: folder }, stdio: 'ignore' })
   killWithThisProcess(child)
   ends.push(() => child.kill('SIGKILL') && once(child, 'exit'))
@@ -106,6 +113,27 @@ guard = "payments/guard:check"
 const NARROW = ['team token payments --tools payments/ledger -q', 'team token payments --scope call,mint -q']
 const made = []
 
+const client = new RollcallClient({ registries: [current.url], token })
+const startTask = (name) => eventually(name, () => client.startTask(`payments/${name}`, 'which?'))
+
+test(`R14: beside a node of ${RELEASE.version}, the id of a task stays one that it knows, and a program holds tasks at its watchers`, async () => {
+  for (const name of ['agent', 'old-agent']) {
+    const task = await startTask(name)
+    await assert.rejects(task.result(), { message: /waits for an answer: Formal or informal/ })
+    assert.match(task.id, /^task_[0-9a-f]{32}$/)
+    await task.answer('formal')
+    assert.match((await task.result()).text, /^Bonjour \(formal\)/)
+  }
+})
+
+test(`R14b: a watcher of ${RELEASE.version} gets no step of a tool's task, which it would run unlogged and unguarded`, async () => {
+  const tool = 'payments/old-ledger:tide_0'
+  await eventually(tool, () => client.call(tool))
+  const [{ entity_id: id }] = (await client.service('payments/old-ledger')).instances
+  const task = client.task(tool, `task_${id.slice(-12)}${'0'.repeat(20)}`)
+  await assert.rejects(task.result(), { code: 'feature_unavailable', ran: 'no' })
+})
+
 test(`V5: no limited token, parent or guard is made while a node of ${RELEASE.version} is a member, even if it is down`, async () => {
   await eventually('both ways through the old node', async () => `${await statusesAt(old)}` === '200,200')
   for (const isDown of [false, true]) {
@@ -119,6 +147,7 @@ test(`after its upgrade they are made, and ${RELEASE.version} does not open the 
   install('old', ROLLCALL)
   await (await old.start()).ready()
   for (const line of NARROW) made.push(await eventually(line, () => done(line)))
+  assert.match((await startTask('agent')).id, /^task_[0-9a-f]{32}_/)
   made.push(await done('team token payments -q', { token: made.at(-1) }))
   assert.equal((await apply(GUARDED, '--yes')).code, 0)
   await old.kill('SIGTERM')

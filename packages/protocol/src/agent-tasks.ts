@@ -85,6 +85,10 @@ export const INSTANCE_GONE: CallFailure = lostTask(
   'the instance that had it is gone, and the handle is of use only if that comes back',
 )
 
+/** The same for a request that has sent nothing. */
+export const GONE_BEFORE: NotRun = notRun(INSTANCE_GONE.code, INSTANCE_GONE.message)
+
+/** In place of those two, for an id with a seal. */
 export const TASK_AWAY: NotRun = notRun(
   'agent_offline',
   'the instance that has the task does not answer. If its agent stores its tasks, the same id works when it is back',

@@ -5,8 +5,7 @@ import type { Result } from '@rollcall/protocol'
 import {
   type Attempt,
   type CallFailure,
-  INSTANCE_GONE,
-  notRun,
+  GONE_BEFORE,
   objectAt,
   parseHandle,
   TASK_AWAY,
@@ -29,7 +28,6 @@ export interface Pin {
 
 /** A caller who is told too early that its task is lost does the work again, so a tunnel has longer to move than for other calls. */
 const TASK_TUNNEL_WAIT_MS = 10_000
-const TASK_GONE = notRun(INSTANCE_GONE.code, INSTANCE_GONE.message)
 
 /** An MCP server may have an argument `task` of its own. */
 export const pinOfTask = ({ catalog }: Registry, service: CatalogService, call: McpCall): Pin | undefined => {
@@ -38,7 +36,7 @@ export const pinOfTask = ({ catalog }: Registry, service: CatalogService, call: 
   if (!handle || (held === undefined && !catalog.entities(service.id).some(isAgent))) return undefined
   return {
     digits: handle.holder,
-    gone: TASK_GONE,
+    gone: GONE_BEFORE,
     tunnelWaitMs: TASK_TUNNEL_WAIT_MS,
     mayMove: handle.seal !== undefined,
   }

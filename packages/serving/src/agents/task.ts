@@ -4,7 +4,16 @@
  */
 
 import { EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import { INSTANCE_GONE, isOpenTask, type JsonObject, lostTask, mayHaveRun, notRun, SEEN_END } from '@rollcall/protocol'
+import {
+  GONE_BEFORE,
+  INSTANCE_GONE,
+  isOpenTask,
+  type JsonObject,
+  lostTask,
+  mayHaveRun,
+  notRun,
+  SEEN_END,
+} from '@rollcall/protocol'
 import {
   following,
   LOST_ANSWER,
@@ -418,5 +427,6 @@ export class AgentTask {
   }
 }
 
+/** For a reading that comes before the caller's message. */
 const orGone = (error: unknown): Promise<never> =>
-  Promise.reject(error instanceof Unreachable ? new Refused(INSTANCE_GONE) : error)
+  Promise.reject(error instanceof Unreachable ? new Refused(GONE_BEFORE) : error)

@@ -3,6 +3,7 @@
 import { type Clock, pause } from '@rollcall/client'
 import {
   AGENT_TOOL,
+  GONE_BEFORE,
   type Handle,
   INSTANCE_GONE,
   type JsonObject,
@@ -104,10 +105,7 @@ export class AgentTasks {
         const id = this.#ids.format(own, caller, name, report?.state === 'working' ? undefined : report && task.seen)
         return { report: report ?? WORKING, id, wantsCancel: cancels }
       } catch (error) {
-        const isAway =
-          error instanceof Refused && error.failure === INSTANCE_GONE && (told ?? given?.seal) !== undefined
-        if (!isAway) throw error
-        throw new Refused(parts.length > 0 ? mayHaveRun(TASK_AWAY.code, TASK_AWAY.message) : TASK_AWAY)
+        throw (told ?? given?.seal) === undefined ? error : asAway(error, parts.length > 0)
       } finally {
         ending.abort()
       }
@@ -200,6 +198,13 @@ export class AgentTasks {
       )
     this.#entries.delete(oldest)
   }
+}
+
+/** A task with a seal is not lost while its agent cannot be reached. @param hasMessage the call may have sent one. */
+const asAway = (error: unknown, hasMessage: boolean): unknown => {
+  const failure = error instanceof Refused ? error.failure : undefined
+  if (failure !== INSTANCE_GONE && failure !== GONE_BEFORE) return error
+  return new Refused(hasMessage && failure.ran === 'maybe' ? mayHaveRun(TASK_AWAY.code, TASK_AWAY.message) : TASK_AWAY)
 }
 
 const full = (why: string): Error => new Refused(notRun('rate_limited', `${why}; this one was not sent`))
