@@ -52,7 +52,10 @@ const FAULTS = {
   'breaks its answer off': [(response) => response.write('\n', () => response.destroy()), false],
   'ends its answer early': [(response) => response.end('{"progress":1}\n'), false],
   'is behind a proxy that fails': [(response) => response.writeHead(503).end('upstream reset'), false],
-  'says that the call may have run': [(response) => response.end('{"error":"overloaded","ran":"maybe"}\n'), false],
+  'says that the call may have run': [
+    (response) => response.writeHead(503).end('{"error":"overloaded","ran":"maybe","request_id":"1"}'),
+    false,
+  ],
 }
 for (const [what, [fail, mayMove, isNeverReady]] of Object.entries(FAULTS))
   test(`R10: if a node ${what}, the call ${mayMove ? 'goes to the next one' : 'is not repeated'}`, async (t) => {
