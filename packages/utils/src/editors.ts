@@ -198,7 +198,7 @@ export const entryNotes = (editor: EditorName, name: string, access: Access): re
       login ? `Then log in with \`${login.replace('NAME', name)}\`.` : `${title} then asks you to log in.`,
       ...(id ? [`If it asks for a client id, enter ${id}.`] : []),
     ]
-  const needed = 'a token with the scopes search and call'
+  const needed = 'a token with the scope call'
   if (readsVariable(editor, access))
     return [place, `Start ${title} with ${needed} in the environment variable ${TOKEN_VARIABLE}.`]
   const holds =
@@ -211,6 +211,13 @@ export const entryNameOf = (name: string): string => name.replace(/[^\w-]/g, '_'
 
 export const serviceUrlOf = (node: string, team: string, name: string): string =>
   `${node}/mcp/${encodeURIComponent(team)}/${encodeURIComponent(name)}`
+
+/** Returns the address of the general tools, or of a selection. The separators of a selection stay readable. */
+export const mcpUrlOf = (node: string, selection?: string): string => {
+  if (selection === undefined) return `${node}/mcp`
+  const encoded = encodeURIComponent(selection).replaceAll("'", '%27')
+  return `${node}/mcp?tools=${encoded.replace(/%2F|%3A|%2C/g, decodeURIComponent)}`
+}
 
 export const tomlKey = (key: string): string => (/^[\w-]+$/.test(key) ? key : JSON.stringify(key))
 

@@ -12,10 +12,11 @@ import { age, begin } from '../../../cli/test/login-support.ts'
 import { AUDIENCE, MockIssuer } from '../../../cli/test/mock-issuer.ts'
 import { bridged, bridgeProgram } from './support/bridged.ts'
 import { company, eventually } from './support/company.ts'
-import { BY_HAND } from './support/servers.ts'
+import { startLedger } from './support/ledger.ts'
+import { BY_HAND, plainClient } from './support/servers.ts'
 
 const issuer = await MockIssuer.start()
-const { a, b, support, callable, server, byHand, watch, atEnd } = await company([
+const { cluster, a, b, mint, payments, support, callable, server, byHand, watch, atEnd } = await company([
   'access.read=token',
   'access.dashboard_client_id=rollcall',
   `access.issuers=${JSON.stringify([{ issuer: issuer.url, audiences: [AUDIENCE] }])}`,
@@ -33,19 +34,26 @@ const listening = async (t, listener) => {
   t.after(() => listener.close())
   return `http://127.0.0.1:${listener.address().port}`
 }
-/** The way to the first node, which can end as it does when that node is killed. */
+/** The way to the first node, which can end as it does when that node is killed. `isMute` drops what the node sends. */
 const mortalNode = async (t) => {
   const sockets = new Set()
+  const node = { isMute: false, streams: 0 }
   const way = createServer((socket) => {
     sockets.add(socket)
-    pipeline(socket, connect(new URL(a.url).port, '127.0.0.1'), socket, () => undefined)
+    const answers = async function* (pieces) {
+      for await (const piece of pieces) {
+        if (piece.includes(': keepalive')) node.streams++
+        if (!node.isMute) yield piece
+      }
+    }
+    pipeline(socket, connect(new URL(a.url).port, '127.0.0.1'), answers, socket, () => undefined)
   })
   const kill = () => {
     way.close()
     for (const socket of sockets) socket.destroy()
   }
   t.after(kill)
-  return { url: await listening(t, way), kill }
+  return Object.assign(node, { url: await listening(t, way), kill })
 }
 const HANDSHAKE = [
   '\uFEFF{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2025-11-25","capabilities":{},"clientInfo":{"name":"pipe","version":"1"}}}',
@@ -228,6 +236,56 @@ describe('with a token', SOME, () => {
     const { desk } = begin(t, b.url)
     for (const name of ['../v1', 'payments/..', 'notes', 'payments/notes/../../../v1/bans'])
       assert.match((await desk.call(['mcp', name])).stderr, /Expected TEAM\/NAME/)
+  })
+})
+
+describe('with a selection', SOME, () => {
+  const namesAt = async (client) =>
+    (await client.listTools(undefined, { cacheMode: 'bypass' })).tools.map(({ name }) => name)
+
+  for (const mode of ['legacy', 'auto'])
+    for (const source of ['option', 'token'])
+      test(`the editor hears of changes, also of one while it moved to another node: ${source}, ${mode}`, async (t) => {
+        const [name, ledger, node] = [`${source}-${mode}`, await startLedger(), await mortalNode(t)]
+        t.after(ledger.close)
+        await watch([{ name, url: ledger.url, callable: true }])
+        await callable(`${name}:get_balance`)
+        const selection = `payments/${name},payments/shop:ech*`
+        const words = [...(source === 'option' ? ['--tools', selection] : []), ...at(node.url, b.url)]
+        const token = source === 'token' ? await mint.support(`--tools ${selection}`) : support
+        const { client, use } = await bridged(t, words, { env: { ROLLCALL_TOKEN: token }, mode })
+        const all = [`payments_${name}_delete_account`, `payments_${name}_get_balance`, 'payments_shop_echo']
+        assert.deepEqual(await namesAt(client), all.toSorted())
+        assert.equal(await use('payments_shop_echo', { text: 'hi' }), 'hi')
+        let heard = 0
+        client.setNotificationHandler('notifications/tools/list_changed', () => void heard++)
+        if (mode === 'auto') await client.listen({ toolsListChanged: true })
+        await eventually('the stream', () => node.streams > 0)
+        const change = async (verb, count) => {
+          const line = `service ${verb} payments/${name}:delete_account`
+          assert.equal((await cluster.command(line, { ROLLCALL_TOKEN: payments })).code, 0)
+          const other = plainClient(`${b.url}/mcp?tools=${selection}`, support)
+          await eventually(verb, async () => {
+            const { text } = await other.send({ id: 1, method: 'tools/list' })
+            return JSON.parse(text).result.tools.length === count
+          })
+        }
+        if (source === 'option') {
+          await change('disable', 2)
+          await eventually('the first change', () => heard === 1)
+        }
+        // After the disable above, this restores the list with which the session began.
+        const [before, verb, count] = source === 'option' ? [1, 'enable', 3] : [0, 'disable', 2]
+        node.isMute = true
+        await change(verb, count)
+        node.kill()
+        await eventually('the missed change', () => heard > before)
+        assert.equal((await namesAt(client)).length, count)
+      })
+
+  test('a service and --tools together are refused', async () => {
+    const { code, stderr } = await cluster.command('mcp payments/shop --tools payments/shop')
+    assert.deepEqual([code, /not both/.test(stderr)], [2, true])
   })
 })
 

@@ -1,13 +1,26 @@
 /** `rollcall connect`. The benchmark `editors` shows that four real editors take what it prints. */
 import assert from 'node:assert/strict'
-import { lstatSync, mkdirSync, mkdtempSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { test } from 'node:test'
+import { ROLLCALL } from '../../../../test/e2e/support/node-process.ts'
 import { parseJson, parseToml } from '../../../cli/src/import/syntax.ts'
 import { EDITOR_NAMES, EDITORS } from '../../../utils/src/editors.ts'
+import { startEntry } from './support/bridged.ts'
 import { company } from './support/company.ts'
+import { startLedger, toolOf } from './support/ledger.ts'
+import { editor as editorAt } from './support/servers.ts'
 
-const { cluster, a, mint, support, listed, byHand, watch } = await company()
+const { cluster, a, mint, support, listed, callable, byHand, watch, atEnd } = await company()
 const { url } = await byHand()
 await watch([
   { name: 'notes', url, callable: true },
@@ -225,6 +238,87 @@ test('--write follows a link to the file, keeps its mode, and names a context', 
     [lstatSync(join(home, '.claude.json')).isSymbolicLink(), statSync(join(home, 'dotfile')).mode & 0o777],
     [true, 0o640],
   )
+})
+
+const odd = await startLedger()
+atEnd(odd.close)
+odd.tools = ["it's 1+1 & #2 at 100%", ...Array.from({ length: 201 }, (_, at) => `get_${at}`)].map((name) =>
+  toolOf(name, 'Odd.'),
+)
+await watch([{ name: 'odd', url: odd.url, callable: true }])
+await callable('payments/odd:get_1')
+const ODD = `payments/odd:get_20*,payments/odd:${odd.tools[0].name}`
+const withTools = (line, selection, variables = {}) =>
+  cluster.command(`connect ${line}`, { ROLLCALL_TOKEN: token, ...variables }, ['--tools', selection])
+const entryIn = (editor, text) =>
+  (editor === 'codex' ? parseToml : parseJson)(text, 'file')[EDITORS[editor].table].rollcall
+
+test('--tools reaches the node unchanged through the printed and the written entry of every editor', async (t) => {
+  const [HOME, urls, programs] = [newHome(), new Set(), new Set()]
+  for (const editor of EDITOR_NAMES) {
+    const printed = Object.values(entryIn(editor, (await withTools(editor, ODD)).stdout)).flat()
+    urls.add(printed.find((word) => String(word).startsWith(mcp)))
+    const file = (await withTools(`${editor} --write -q`, ODD, { HOME })).stdout
+    const { command, args = [] } = entryIn(editor, readFileSync(file, 'utf8'))
+    programs.add(JSON.stringify([command, args].flat().slice(2)))
+  }
+  assert.deepEqual(
+    [...urls],
+    [`${mcp}?tools=payments/odd:get_20*,payments/odd:it%27s%201%2B1%20%26%20%232%20at%20100%25`],
+  )
+  assert.equal(programs.size, 1)
+  const direct = await editorAt([...urls][0], token)
+  t.after(() => direct.client.close())
+  const bridge = await startEntry(t, { command: process.execPath, args: [ROLLCALL, ...JSON.parse([...programs][0])] })
+  for (const { client } of [direct, bridge]) assert.equal((await client.listTools()).tools.length, 3)
+})
+
+test('a selection with which the editor would get no list is refused before anything is written', async () => {
+  const refusals = [
+    ['zed', 'odd', 2, /expected TEAM\/NAME/],
+    ['zed', '', 2, /the selection is empty/],
+    ['zed payments/notes', 'payments/odd:get_1', 2, /not both/],
+    ['zed', 'payments/odd:set_*', 3, /payments\/odd:set_\* matches no tool/],
+    ['zed', 'payments/odd', 4, /matches 202 tools, and the limit is 200/],
+    ['zed', 'payments/odd:get_1', 4, /scope call/, await cluster.mint('--scope search')],
+    ['zed', 'payments/odd:get_1', 3, /matches no tool/, await mint.support('--tools payments/odd:get_2')],
+  ]
+  for (const [line, selection, exit, reason, ROLLCALL_TOKEN = token] of refusals) {
+    const HOME = newHome()
+    const { code, stderr } = await withTools(`${line} --write`, selection, { HOME, ROLLCALL_TOKEN })
+    assert.match(stderr, reason)
+    assert.deepEqual([code, readdirSync(HOME)], [exit, []], stderr)
+  }
+})
+
+test('a warning names the items that match nothing, a selection that is not checked, and one that is dropped', async () => {
+  const HOME = newHome()
+  const { code, stderr } = await withTools('zed --write', 'payments/odd:get_7,payments/ledgr,payments/odd:set_*', {
+    HOME,
+  })
+  assert.equal(code, 0)
+  assert.match(stderr, /warning: .* match no tool .*: payments\/ledgr, payments\/odd:set_\*\n.*: payments_odd_get_7\n/)
+  assert.match((await withTools('zed', 'payments/odd', { ROLLCALL_TOKEN: '' })).stderr, /selection is not checked/)
+  const again = () => cluster.command('connect zed --write', { HOME, ROLLCALL_TOKEN: token })
+  assert.match((await again()).stderr, /warning: the entry rollcall had a selection/)
+  assert.doesNotMatch((await again()).stderr, /warning/)
+})
+
+test('--tools is refused at a node that would ignore it', async (t) => {
+  const older = await startLedger()
+  t.after(older.close)
+  older.tools = [toolOf('find_tools', 'Searches for tools.')]
+  const { code, stderr } = await withTools(`zed --registry ${new URL(older.url).origin}`, 'payments/odd')
+  assert.deepEqual([code, /too old for --tools/.test(stderr)], [4, true], stderr)
+})
+
+test('a limited token gets an entry without a warning, and is not told to have the scope search', async () => {
+  const limited = await mint.support('--tools payments/odd:get_2')
+  for (const words of ['cursor', 'cursor payments/odd', 'cursor --tools payments/odd']) {
+    const { code, stderr } = await connect(words, limited)
+    assert.equal(code, 0, stderr)
+    assert.doesNotMatch(stderr, /warning|search/)
+  }
 })
 
 test('whoami shows what the token of an editor may do, without printing it', async () => {

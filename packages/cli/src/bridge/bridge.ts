@@ -30,6 +30,7 @@ import { following, type HeaderMap, paramHeaders } from '@rollcall/upstream/http
 import { LruMap } from '@rollcall/utils'
 import type { Nodes } from './nodes.ts'
 import { repeatedly, Session, type ToEditor } from './session.ts'
+import { asOneSubscription } from './subscription.ts'
 
 export interface BridgeInit {
   readonly nodes: Nodes
@@ -121,11 +122,13 @@ export class Bridge {
       const id = textAt(request.text, 'id')
       this.#awaited.set(id, ending)
       await turn
-      let result = await this.#ask(request, ending.signal)
+      const isSubscription = request.method === 'subscriptions/listen'
+      const toEditor = isSubscription ? asOneSubscription(this.#init.toEditor) : this.#init.toEditor
+      let result = await this.#ask(request, ending.signal, toEditor)
       // A subscription ends with its node or its token, and the editor would not ask again.
-      if (request.method === 'subscriptions/listen' && !result.ok)
+      if (isSubscription && !result.ok)
         await repeatedly(ending.signal, async () => {
-          result = await this.#ask(request, ending.signal)
+          result = await this.#ask(request, ending.signal, toEditor)
           return !result.ok
         })
       if (this.#awaited.get(id) !== ending) return
@@ -139,7 +142,12 @@ export class Bridge {
   }
 
   /** A request that has met a lost session has not run. It goes to a new one, unless it is a call that may count on the old state. */
-  async #ask(request: McpMessage, signal: AbortSignal, mayRepeat = true): Promise<Attempt<McpMessage>> {
+  async #ask(
+    request: McpMessage,
+    signal: AbortSignal,
+    toEditor: ToEditor,
+    mayRepeat = true,
+  ): Promise<Attempt<McpMessage>> {
     const isCall = request.method === 'tools/call'
     if (request.method === 'initialize' && this.#setUp.size > 0) this.#beginAnew()
     const used = isCall ? this.#used : undefined
@@ -147,13 +155,13 @@ export class Bridge {
     const current = await this.#current()
     if (!current.ok) return current
     const session = current.value
-    const result = await session.ask(request, this.#headersOf(request), signal)
+    const result = await session.ask(request, this.#headersOf(request), signal, toEditor)
     if (result.ok || result.ran !== 'no' || result.code !== 'session_ended') {
       if (isCall && (result.ok || result.ran === 'maybe')) this.#used = session
       return result
     }
     if (used === session) return this.#tellLoss(session)
-    return mayRepeat ? this.#ask(request, signal, false) : result
+    return mayRepeat ? this.#ask(request, signal, toEditor, false) : result
   }
 
   #tellLoss(session: Session): CallFailure {
@@ -202,7 +210,8 @@ export class Bridge {
   #onInitialized(message: McpMessage, session: Session): void {
     if (this.#setUp.has('initialized')) return
     this.#setUp.set('initialized', message)
-    if (this.#init.isOwnAddress) void session.listen()
+    // Also at plain `/mcp`, because only the node knows whether the token is limited to a list that can change.
+    void session.listen()
   }
 
   #remember(request: McpMessage, response: McpMessage): void {

@@ -22,19 +22,28 @@ export class Session {
   readonly #nodes: Nodes
   readonly #toEditor: ToEditor
   readonly #end = new AbortController()
+  readonly #ownId: string | undefined
   #id: string | undefined
   #version: string | undefined
 
-  /** @param id for `/mcp`, where the client may choose it. A server gives its own with the answer to `initialize`. */
-  constructor(nodes: Nodes, toEditor: ToEditor, id?: string) {
+  /**
+   * @param ownId for `/mcp`, where the client may choose it. An id in the answer to `initialize` replaces it, because that one
+   * tells every node with which list of tools the session began.
+   */
+  constructor(nodes: Nodes, toEditor: ToEditor, ownId?: string) {
     this.#nodes = nodes
     this.#toEditor = toEditor
-    this.#id = id
+    this.#ownId = ownId
   }
 
   /** Returns the response. What the server sends before that goes to the editor. */
-  async ask(request: McpMessage, headers: HeaderMap, signal: AbortSignal): Promise<Attempt<McpMessage>> {
-    const answer = new Answer(this.#toEditor)
+  async ask(
+    request: McpMessage,
+    headers: HeaderMap,
+    signal: AbortSignal,
+    toEditor: ToEditor = this.#toEditor,
+  ): Promise<Attempt<McpMessage>> {
+    const answer = new Answer(toEditor)
     const isRepeatable = REPEATABLE.test(request.method ?? '')
     const sent = await this.#send({ verb: 'POST', message: request, headers, isRepeatable, signal }, answer)
     if (isLoss(sent, answer)) return notRun('session_ended', this.loss ?? '')
@@ -55,8 +64,9 @@ export class Session {
     const [answer, { signal }] = [new Answer(this.#toEditor), this.#end]
     await repeatedly(signal, async () => {
       const headers = answer.lastId === undefined ? {} : { 'last-event-id': answer.lastId }
-      const sent = await this.#send({ verb: 'GET', headers, isRepeatable: true, signal }, answer)
-      return !sent.ok || ![400, 404, 405].includes(sent.value)
+      // This loop repeats it, so that the next node gets the id of the latest event.
+      const sent = await this.#send({ verb: 'GET', headers, isRepeatable: false, signal }, answer)
+      return sent.ok ? ![400, 404, 405].includes(sent.value) : sent.code !== 'method_not_allowed'
     })
   }
 
@@ -87,10 +97,11 @@ export class Session {
   }
 
   async #send(outgoing: Omit<Outgoing, 'onPart'>, answer: Answer): Promise<Attempt<number>> {
+    const session = this.#id ?? this.#ownId
     const sent = await this.#nodes.send({
       ...outgoing,
       headers: {
-        ...(this.#id && { 'mcp-session-id': this.#id }),
+        ...(session && { 'mcp-session-id': session }),
         ...(this.#version && { 'mcp-protocol-version': this.#version }),
         ...outgoing.headers,
       },

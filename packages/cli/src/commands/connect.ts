@@ -1,7 +1,14 @@
 /** `rollcall connect`: prints the entry with which an editor reaches the tools of a cluster, or writes one into its file. */
 
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
-import { CLUSTER_TOKEN_PREFIX, nearestName, objectAt, quoteText } from '@rollcall/protocol'
+import {
+  CLUSTER_TOKEN_PREFIX,
+  formatSelection,
+  nearestName,
+  objectAt,
+  quoteText,
+  type Selection,
+} from '@rollcall/protocol'
 import {
   type Access,
   EDITOR_NAMES,
@@ -11,19 +18,24 @@ import {
   entryNameOf,
   entryNotes,
   fileLines,
+  mcpUrlOf,
   serviceUrlOf,
 } from '@rollcall/utils/editors'
 import { Argument, type Command, InvalidArgumentError } from 'commander'
 import { ownCommandLine } from '../bridge/own-command.ts'
+import { checkSelection } from '../connect/check-selection.ts'
+import type { Wanted } from '../connect/write.ts'
 import { mayOnlyCall } from '../credentials/own-token.ts'
+import { toolsOption } from '../credentials/token-options.ts'
 import { loginFileOf, readLogins } from '../login/login-file.ts'
 import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 
 interface Options {
   readonly write?: true
+  readonly tools?: Selection
 }
 
 const WITH_WRITE = 'With --write, this command sets the editor up for you, with the login or token that it has itself.'
@@ -54,6 +66,7 @@ export const connect = (command: Command) => {
     .description('connect an editor to the tools: print its configuration, or add it with --write')
     .addArgument(new Argument('<editor>', 'the editor or agent').choices(EDITOR_NAMES).argParser(parseEditor))
     .argument('[service...]', `${SERVICE_ARGUMENT}, to give it its own entry (default: one entry for all services)`)
+    .addOption(toolsOption('give the editor these tools instead of the general ones'))
     .option(
       '--write',
       'add an entry for `rollcall mcp` to your own file of the editor, which then uses your login or token',
@@ -62,18 +75,23 @@ export const connect = (command: Command) => {
     given: Context,
     editor: EditorName,
     names: readonly string[],
-    { write }: Options,
+    { write, tools }: Options,
   ): Promise<undefined> => {
+    if (names.length > 0 && tools)
+      throw new UsageError('name services or use --tools, not both; --tools also takes whole services.')
+    const selection = tools && formatSelection(tools)
     given.forgoAdminToken()
     const context = write ? atLastLogin(given) : given
     const access = await accessOf(context)
     const node = context.client().registry
     await checkNode(context, node)
     const services = named(await Promise.all(names.map((name) => findOffered(context, name, access))))
-    if (write) return addEntries(context, editor, services, access)
+    const selected = selection && (await context.progress('checking the selection', checkSelection(context, selection)))
+    if (selected) context.note(`The selection has these tools now: ${selected.join(', ')}`)
+    if (write) return addEntries(context, editor, wantedOf(services, selection), access)
     const servers: readonly EditorServer[] =
       services.length === 0
-        ? [{ name: 'rollcall', url: `${node}/mcp` }]
+        ? [{ name: 'rollcall', url: mcpUrlOf(node, selection) }]
         : services.map(({ entry, team, name }) => ({ name: entry, url: serviceUrlOf(node, team, name) }))
     const lines = fileLines(editor, servers, access)
     const notes = [...entryNotes(editor, servers[0]?.name ?? '', access), ...tokenNotes(context, access), WITH_WRITE]
@@ -94,20 +112,20 @@ const atLastLogin = (context: Context): Context => {
   return last === undefined ? context : context.at(last.registries)
 }
 
+const wantedOf = (services: readonly Named[], selection: string | undefined): readonly Wanted[] =>
+  services.length === 0
+    ? [{ name: 'rollcall', selection }]
+    : services.map(({ entry, team, name }) => ({ name: entry, service: `${team}/${name}` }))
+
 const addEntries = async (
   context: Context,
   editor: EditorName,
-  services: readonly Named[],
+  wanted: readonly Wanted[],
   { by }: Access,
 ): Promise<undefined> => {
   // Imported on demand: other commands start faster without the parsers.
   const { writeEntries } = await import('../connect/write.ts')
-  const wanted = services.map(({ entry, team, name }) => ({ name: entry, service: `${team}/${name}` }))
-  const { file, entries, tokenFile, note } = writeEntries(
-    context,
-    editor,
-    wanted.length > 0 ? wanted : [{ name: 'rollcall' }],
-  )
+  const { file, entries, tokenFile, note } = writeEntries(context, editor, wanted)
   const [{ registries }, login] = [context, context.login?.saved()]
   const hasNodeToken = registries.urls.some((url) => context.nodeToken(url) !== undefined)
   const credential = tokenFile

@@ -1,15 +1,19 @@
-import { type Failure, fail, Lines } from '@rollcall/protocol'
-import { serviceUrlOf } from '@rollcall/utils/editors'
+import { formatSelection, Lines, type Selection } from '@rollcall/protocol'
+import { mcpUrlOf, serviceUrlOf } from '@rollcall/utils/editors'
 import { type Command, InvalidArgumentError } from 'commander'
 import { Bridge } from '../bridge/bridge.ts'
-import { type Credential, Nodes } from '../bridge/nodes.ts'
-import { ownCommandLine } from '../bridge/own-command.ts'
+import { credentialOf } from '../bridge/credential.ts'
+import { Nodes } from '../bridge/nodes.ts'
 import { paused } from '../bridge/session.ts'
+import { toolsOption } from '../credentials/token-options.ts'
 import type { Context } from '../program/context.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { keepHeapSmall } from '../program/small-heap.ts'
-import type { ChosenRegistries } from '../remote/registry.ts'
+
+interface Options {
+  readonly tools?: Selection
+}
 
 type Service = readonly [team: string, name: string]
 
@@ -36,14 +40,21 @@ export const mcp = (command: Command) => {
       'TEAM/NAME, to speak with that server itself (default: the tools of all services)',
       parseService,
     )
-  return async (context: Context, service: Service | undefined): Promise<undefined> => {
+    .addOption(toolsOption('list these tools instead of the general ones'))
+  return async (context: Context, service: Service | undefined, { tools }: Options): Promise<undefined> => {
+    if (service && tools)
+      throw new UsageError('name a service or use --tools, not both; --tools also takes whole services.')
+    const selection = tools && formatSelection(tools)
     keepHeapSmall()
     context.forgoAdminToken()
     // The saved contexts can change meanwhile, and the login of another cluster must never go to these nodes.
     const { registries } = context
-    const urls = registries.urls.map((node) => (service ? serviceUrlOf(node, ...service) : `${node}/mcp`))
+    const urls = registries.urls.map((node) => (service ? serviceUrlOf(node, ...service) : mcpUrlOf(node, selection)))
     const bridge = new Bridge({
-      nodes: new Nodes(urls, credentialOf(context.at(registries.urls), registries)),
+      nodes: new Nodes(
+        urls,
+        credentialOf(context.at(registries.urls), registries, selection ? ['--tools', selection] : []),
+      ),
       isOwnAddress: service !== undefined,
       toEditor: (text) => context.write(`${text}\n`),
       log: (text) => context.printError(`rollcall: ${text}`),
@@ -84,19 +95,3 @@ const readLines = async (signal: AbortSignal, take: (line: string) => void): Pro
     if (!signal.aborted) throw error
   }
 }
-
-/** Each request reads the login or the token's file again, so the editor needs no restart after a new one. */
-const credentialOf = (context: Context, registries: ChosenRegistries): Credential => ({
-  token: (url) => context.currentToken(url),
-  renew: async (refused) => context.login?.renewRefused(refused),
-  explain: ({ code, message }): Failure => {
-    const run = (...words: readonly string[]): string => `\`${ownCommandLine(words, registries)}\``
-    if (context.token !== undefined)
-      return fail(
-        code,
-        `${message}. Get a new token from the operator, and run ${run('connect', 'EDITOR', '--write', '--token', 'TOKEN')}`,
-      )
-    const cause = context.login === undefined ? 'you are not logged in to rollcall' : (context.login.problem ?? message)
-    return fail(code, `${cause}. Nothing has run. Run ${run('login')} in a terminal, and try again`)
-  },
-})

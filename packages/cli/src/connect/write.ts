@@ -19,6 +19,8 @@ export interface Wanted {
   readonly name: string
   /** TEAM/NAME. Undefined stands for all services. */
   readonly service?: string
+  /** Of tools, for an entry without a service. */
+  readonly selection?: string | undefined
 }
 
 export interface Written {
@@ -49,11 +51,19 @@ export const writeEntries = (context: Context, editor: EditorName, wanted: reado
   try {
     const { text, target, mode } = read(path)
     let file: EditorFile = { path, text: text.replace(BYTE_ORDER_MARK, ''), table: EDITORS[editor].table }
-    const entries = wanted.map(({ name, service }): Written['entries'][number] => {
+    const dropped: string[] = []
+    const entries = wanted.map(({ name, service, selection }): Written['entries'][number] => {
       const [before, old] = [file.text, objectAt(contentOf(file), file.table)[name]]
       if (old !== undefined && service !== undefined && !leadsTo(objectAt(old), service))
         throw new UsageError(`${path} already has another server with the name ${name}; remove or rename that entry`)
-      const args = [ownScript(), 'mcp', ...(service ? [service] : []), ...options]
+      if (selection === undefined && hasSelection(objectAt(old))) dropped.push(name)
+      const args = [
+        ownScript(),
+        'mcp',
+        ...(service ? [service] : []),
+        ...(selection ? ['--tools', selection] : []),
+        ...options,
+      ]
       file = { ...file, text: withEntry(file, name, changesOf(editor, objectAt(old), args, context.environment)) }
       return { name, change: old === undefined ? 'added' : file.text === before ? 'unchanged' : 'changed' }
     })
@@ -62,6 +72,10 @@ export const writeEntries = (context: Context, editor: EditorName, wanted: reado
     const edited = editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
     const whole = (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited
     if (whole !== text) write(target, whole, mode)
+    for (const name of dropped)
+      context.warn(
+        `the entry ${name} had a selection, and now has all tools that you may use; to limit it again, add --tools`,
+      )
     return { file: path, entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
   } catch (cause) {
     const reason = cause instanceof UsageError ? cause.message : `cannot change ${path}: ${reasonOf(cause)}`
@@ -81,6 +95,11 @@ const leadsTo = (entry: JsonObject, service: string): boolean => {
     (word, at) => word.endsWith(serviceUrlOf('', team, name)) || (word === service && words[at - 1] === 'mcp'),
   )
 }
+
+const hasSelection = (entry: JsonObject): boolean =>
+  Object.values(entry)
+    .flat()
+    .some((word) => typeof word === 'string' && /^--tools(?:=|$)|\/mcp\?tools=/.test(word))
 
 const changesOf = (
   editor: EditorName,

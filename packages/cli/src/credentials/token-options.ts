@@ -24,15 +24,14 @@ export const scopeOption = (choices: readonly Scope[], byDefault: string): Optio
     })
 }
 
-export const toolsOption = (): Option =>
-  new Option(
-    '--tools <selection>',
-    'limit the token to calls of these tools, such as payments/ledger,support/desk:get_*; repeatable',
-  ).argParser((text, before: Selection | undefined) => {
-    const selection = parseSelection(before && text.trim() ? `${formatSelection(before)},${text}` : text)
-    if (selection.ok) return selection.value
-    throw new InvalidArgumentError(`${selection.message}.`)
-  })
+export const toolsOption = (purpose = 'limit the token to calls of these tools'): Option =>
+  new Option('--tools <selection>', `${purpose}, such as payments/ledger,support/desk:get_*; repeatable`).argParser(
+    (text, before: Selection | undefined) => {
+      const selection = parseSelection(before && text.trim() ? `${formatSelection(before)},${text}` : text)
+      if (selection.ok) return selection.value
+      throw new InvalidArgumentError(`${selection.message}.`)
+    },
+  )
 
 /** Returns the scopes of a token with --tools. @throws UsageError */
 export const limitedScopes = (given: readonly Scope[] = ['call']): readonly Scope[] => {

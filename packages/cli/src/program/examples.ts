@@ -65,8 +65,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall run --docker',
   ],
   import: ['rollcall import .vscode/mcp.json server.json', 'rollcall import ~/.cursor/mcp.json --start --out -'],
-  connect: ['rollcall connect claude-code --write', 'rollcall connect codex payments/ledger tides'],
-  mcp: ['rollcall mcp', 'rollcall mcp payments/ledger'],
+  connect: [
+    'rollcall connect claude-code --write',
+    'rollcall connect codex payments/ledger tides',
+    "rollcall connect cursor --tools 'payments/ledger,support/desk:get_*' --write",
+  ],
+  mcp: ['rollcall mcp', 'rollcall mcp payments/ledger', "rollcall mcp --tools 'payments/ledger,support/desk:get_*'"],
   search: [
     'rollcall search',
     'rollcall search forecast by city',

@@ -1,0 +1,29 @@
+/** The person's login or token, as the bridge sends it to a node. */
+import { type Failure, fail } from '@rollcall/protocol'
+import type { Context } from '../program/context.ts'
+import type { ChosenRegistries } from '../remote/registry.ts'
+import type { Credential } from './nodes.ts'
+import { ownCommandLine } from './own-command.ts'
+
+/**
+ * Each request reads the login or the token's file again, so the editor needs no restart after a new one.
+ * @param entry the options with which `connect` writes the same entry again.
+ */
+export const credentialOf = (
+  context: Context,
+  registries: ChosenRegistries,
+  entry: readonly string[] = [],
+): Credential => ({
+  token: (url) => context.currentToken(url),
+  renew: async (refused) => context.login?.renewRefused(refused),
+  explain: ({ code, message }): Failure => {
+    const run = (...words: readonly string[]): string => `\`${ownCommandLine(words, registries)}\``
+    if (context.token !== undefined)
+      return fail(
+        code,
+        `${message}. Get a new token from the operator, and run ${run('connect', 'EDITOR', ...entry, '--write', '--token', 'TOKEN')}`,
+      )
+    const cause = context.login === undefined ? 'you are not logged in to rollcall' : (context.login.problem ?? message)
+    return fail(code, `${cause}. Nothing has run. Run ${run('login')} in a terminal, and try again`)
+  },
+})
