@@ -336,6 +336,18 @@ test('the own address of a service has metadata of its own, which the audiences 
     assert.match(await verdict(sign({ aud })), /its audience is/)
 })
 
+test('GET and POST at the address of a selection lead to the metadata of /mcp', async (t) => {
+  const { issuer } = await publish(t)
+  const { url } = await gatewayOf(t, settingsOf([{ issuer, audiences: [`${AUDIENCE}/mcp`] }]))
+  // Codex begins its login with a GET.
+  for (const method of ['POST', 'GET'])
+    for (const query of ['', '?tools=payments/ledger,support/desk:get_*']) {
+      const { status, headers } = await fetch(`${url}/mcp${query}`, { method })
+      assert.equal(status, 401)
+      assert.ok(headers.get('www-authenticate').includes(`"${AUDIENCE}${METADATA_PATH}/mcp"`), method + query)
+    }
+})
+
 test('the metadata has the scheme that a trusted proxy names', async (t) => {
   const settings = settingsOf([{ issuer: (await publish(t)).issuer, audiences: ['rollcall'] }])
   for (const [trustProxy, named, scheme] of [

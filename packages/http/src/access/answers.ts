@@ -50,7 +50,7 @@ const withClaims = ({ login }: HttpContext, { request }: FastifyReply, failure: 
 const setChallenge = ({ login, info, settings }: HttpContext, reply: FastifyReply, denial: Failure): void => {
   const { principal, headers, declared, params } = reply.request
   const endpoint = declared?.endpoint ?? ''
-  const path = endpoint.includes(' /mcp/') ? servicePathOf(params) : endpoint === 'POST /mcp' ? '/mcp' : ''
+  const path = endpoint.includes(' /mcp/') ? servicePathOf(params) : endpoint.endsWith(' /mcp') ? '/mcp' : ''
   const dialed = { headers, nodeUrl: info.url, path, trustProxy: settings.http.trustProxy } as const
   const challenge = challengeOf(denial, principal, login?.challengeParameters(dialed))
   if (challenge !== undefined) reply.header('www-authenticate', challenge)
