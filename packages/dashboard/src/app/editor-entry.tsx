@@ -1,4 +1,4 @@
-/** The entry with which an editor reaches a service, or all of them. It is the one that `rollcall connect` prints, after the commands that write one. */
+/** The entry with which an editor reaches a service, a selection or all tools. It is the one that `rollcall connect` prints, after the commands that write one. */
 import {
   type Access,
   EDITOR_NAMES,
@@ -10,7 +10,7 @@ import {
   fileLines,
   TOKEN_PLACEHOLDER,
 } from '@rollcall/utils/editors'
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
@@ -38,14 +38,23 @@ const useEditor = (): readonly [EditorName, (name: string) => void] => {
   return [EDITOR_NAMES.find((name) => name === chosen) ?? 'claude-code', choose]
 }
 
-export const EditorEntry = ({ title, server }: { title: string; server: EditorServer }): JSX.Element | null => {
+interface Props {
+  readonly title: string
+  readonly server: EditorServer
+  /** The one in the address of the server. It must have no quote. */
+  readonly selection?: string
+  /** They come before the entry. */
+  readonly children?: ComponentChildren
+}
+
+export const EditorEntry = ({ title, server, selection, children }: Props): JSX.Element | null => {
   const [editor, choose] = useEditor()
   const login = useApi<{ readonly editor?: EditorClient }>('/v1/login').value
   if (useApi<{ readonly mcp?: boolean }>('/v1/info').value?.mcp !== true) return null
   // The token of the visitor never goes into a text that may be pasted into a repository.
   const access: Access = login?.editor === undefined ? { by: 'variable' } : { by: 'login', client: login.editor }
-  const service = server.url.slice(`${NODE_URL}/mcp/`.length)
-  const connect = ['npx rollcall connect', editor, service, '--write'].filter(Boolean).join(' ')
+  const target = selection === undefined ? server.url.slice(`${NODE_URL}/mcp/`.length) : `--tools '${selection}'`
+  const connect = ['npx rollcall connect', editor, target, '--write'].filter(Boolean).join(' ')
   const commands =
     access.by === 'login'
       ? `npx rollcall login --registry ${NODE_URL}\n${connect} --registry ${NODE_URL}`
@@ -53,6 +62,7 @@ export const EditorEntry = ({ title, server }: { title: string; server: EditorSe
   return (
     <Section title={title}>
       <div class="editor-entry">
+        {children}
         <select aria-label="Editor" value={editor} onChange={({ currentTarget }) => choose(currentTarget.value)}>
           {EDITOR_NAMES.map((name) => (
             <option key={name} value={name}>

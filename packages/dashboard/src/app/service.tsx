@@ -4,6 +4,7 @@ import { Fragment } from 'preact'
 import { type ApiError, type ServiceDetail, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
 import { callsPath } from './call-query.ts'
+import { ChosenTools } from './chosen-tools.tsx'
 import { callsOf } from './commands.ts'
 import { connectionPath } from './connections.tsx'
 import { EditorEntry } from './editor-entry.tsx'
@@ -66,14 +67,19 @@ export const ServicePage = ({ id }: { id: string }) => {
       ? ['waits for approval']
       : []),
   ]
+  const offeredAs = isOffered(service) ? `${service.developer_handle}/${service.name}` : undefined
   const offer = (
     <div key="offer" class={service.tools_count === 0 ? 'across' : 'across offer'}>
       <div>
-        <ToolSections id={serviceId} loaded={loadedTools} nowMs={nowMs} marksOf={marksOf} />
+        <ToolSections id={serviceId} loaded={loadedTools} nowMs={nowMs} marksOf={marksOf} offeredAs={offeredAs} />
         <TryTool service={service} tools={tools} version={version} />
       </div>
       <div>
-        <OwnEntry service={service} />
+        {offeredAs === undefined ? null : (
+          <ChosenTools>
+            <OwnEntry service={service} />
+          </ChosenTools>
+        )}
         <Section title="Call it">
           {service.contested ? (
             <p class="problem">
@@ -144,8 +150,10 @@ export const ServicePage = ({ id }: { id: string }) => {
   )
 }
 
-const OwnEntry = ({ service: { calls, developer_handle: team, name, instances } }: { service: ServiceDetail }) => {
-  if (calls === undefined || team === undefined || !instances.some(({ callable }) => callable)) return null
+const isOffered = ({ calls, developer_handle: team, instances }: ServiceDetail): boolean =>
+  calls !== undefined && team !== undefined && instances.some(({ callable }) => callable)
+
+const OwnEntry = ({ service: { developer_handle: team = '', name, instances } }: { service: ServiceDetail }) => {
   const server = {
     name: entryNameOf(instances[0]?.labels?.['rollcall.name'] ?? name),
     url: serviceUrlOf(NODE_URL, team, name),

@@ -3,6 +3,7 @@ import type { FoundToolsSchema, Received } from '@rollcall/answers'
 import type { JSX } from 'preact'
 import { type Loaded, useApi } from './api.ts'
 import { NODE_URL } from './base.ts'
+import { ChosenTools, Tick } from './chosen-tools.tsx'
 import { EditorEntry } from './editor-entry.tsx'
 import { useLive } from './live.ts'
 import { isAdmin } from './login.tsx'
@@ -97,7 +98,10 @@ export const ToolSearch = (): JSX.Element => {
         {tools.length === 0 ? null : (
           <div class="rows">
             {tools.map((tool) => (
-              <ToolRow key={tool.id} tool={tool} mayCall={mayCall} />
+              <div key={tool.id} class={mayCall ? 'tickable' : undefined}>
+                {tool.callable ? <Tick item={tool.id} /> : null}
+                <ToolRow tool={tool} mayCall={mayCall} />
+              </div>
             ))}
           </div>
         )}
@@ -110,7 +114,11 @@ export const ToolSearch = (): JSX.Element => {
         )}
       </div>
       <aside>
-        <EditorEntry title="All tools in your editor" server={{ name: 'rollcall', url: `${NODE_URL}/mcp` }} />
+        <ChosenTools>
+          <EditorEntry title="All tools in your editor" server={{ name: 'rollcall', url: `${NODE_URL}/mcp` }}>
+            {mayCall ? <p class="quiet">To give an editor or an agent only some tools, tick them.</p> : null}
+          </EditorEntry>
+        </ChosenTools>
       </aside>
     </main>
   )

@@ -2,6 +2,7 @@
 import type { Received, ToolsSchema } from '@rollcall/answers'
 import { useState } from 'preact/hooks'
 import { type Loaded, useApi } from './api.ts'
+import { Tick } from './chosen-tools.tsx'
 import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { agentPath, Link } from './router.tsx'
@@ -37,9 +38,11 @@ interface Props {
   readonly nowMs: number
   /** Returns what keeps a tool from models, such as "disabled". Undefined stands for the instructions. */
   readonly marksOf?: (tool: string | undefined) => readonly string[]
+  /** `TEAM/NAME` of a callable service, whose tools the visitor can then tick. */
+  readonly offeredAs?: string | undefined
 }
 
-export const ToolSections = ({ id, loaded, nowMs, marksOf = () => [] }: Props) => {
+export const ToolSections = ({ id, loaded, nowMs, marksOf = () => [], offeredAs }: Props) => {
   const [path, { value, error }] = [pathOf(id), loaded]
   const [chosen, choose] = useState<string>()
   if (value === undefined) return error === undefined ? null : <Problem error={error} />
@@ -60,6 +63,7 @@ export const ToolSections = ({ id, loaded, nowMs, marksOf = () => [] }: Props) =
             const place = tools.indexOf(tool)
             const name = place < 0 ? undefined : tool.name
             const refusal = refused?.find((one) => one.name === name)?.reason
+            const isCallable = offeredAs !== undefined && name !== undefined && refused !== undefined && !refusal
             return (
               <ToolItem
                 key={name}
@@ -67,6 +71,7 @@ export const ToolSections = ({ id, loaded, nowMs, marksOf = () => [] }: Props) =
                 signature={signatures?.[place]}
                 marks={marksOf(name)}
                 refusal={refusal}
+                item={isCallable ? `${offeredAs}:${name}` : undefined}
               />
             )
           }}
@@ -98,9 +103,11 @@ interface ItemProps {
   readonly marks: readonly string[]
   /** Why the visitor may not call this tool, although it may call others. */
   readonly refusal: string | undefined
+  /** Its text in a selection, if the visitor may call it. */
+  readonly item: string | undefined
 }
 
-const ToolItem = ({ tool, signature = '', marks, refusal }: ItemProps) => {
+const ToolItem = ({ tool, signature = '', marks, refusal, item }: ItemProps) => {
   const [isOpen, setIsOpen] = useState(false)
   const all = argumentsOf(tool)
   return (
@@ -110,6 +117,7 @@ const ToolItem = ({ tool, signature = '', marks, refusal }: ItemProps) => {
           {plural(all.length, 'argument')}
         </button>
       )}
+      {item === undefined ? null : <Tick item={item} />}
       <b class="mono">
         <Revealed text={tool.name} />
       </b>
