@@ -28,7 +28,7 @@ export const ENVIRONMENTS: Readonly<Record<string, Environment>> = {
   'mcp-server-git': { packages: ['mcp-server-git'] },
   'mcp-server-time': { packages: ['mcp-server-time'] },
   pydantic: { packages: ['pydantic'] },
-  'pydantic-ai': { packages: ['pydantic-ai-slim', 'fasta2a', 'uvicorn'] },
+  'pydantic-ai': { packages: ['pydantic-ai-slim[mcp]', 'fasta2a', 'uvicorn'] },
   strands: { packages: ['strands-agents[a2a]'] },
   uv: { packages: ['uv'] },
   // It depends on ckzg, which has no wheel for Python 3.15.

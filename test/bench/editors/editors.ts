@@ -18,6 +18,7 @@ import { freePort } from '../../e2e/support/free-port.ts'
 import { HOSTS, runEditor, write } from './hosts.ts'
 import { scriptedModel } from './model.ts'
 import { LOAD, throughOutages } from './outages.ts'
+import { withSelection } from './selection.ts'
 
 export const editors = async ({ say }) => {
   const { ROLLCALL_EDITORS: folder } = process.env
@@ -39,6 +40,7 @@ export const editors = async ({ say }) => {
     figures.push({ what, value: Number(!error), unit: 'passed', goal: { is: 'at least', value: 1 } })
   }
   await throughOutages({ check, model, PATH: `${folder}:${process.env.PATH}` })
+  await withSelection({ check, model, PATH: `${folder}:${process.env.PATH}` })
   await atBuiltDesk(async (desk) => {
     const shop = desk.path('shop')
     write(join(shop, '.mcp.copy.json'), { mcpServers: { invoices: BY_HAND } })
