@@ -10,6 +10,7 @@ test('messages go to the instance that the watcher observes, whatever host its c
     ['http://localhost:9999/rpc', 'https://proxy.example/tr/', undefined, 'https://proxy.example/tr/rpc'],
     ['http://0.0.0.0:1/tr/rpc', 'http://host:2/tr?key=k', undefined, 'http://host:2/tr/rpc?key=k'],
     ['http://host:2/rpc', 'http://host:2/tr', 'http://host:2/tr', 'http://host:2/rpc'],
+    ['http://host:2/a2a/fe096781', 'http://host:2/a2a/fe096781', 'http://host:2/a2a', 'http://host:2/a2a/fe096781'],
     [undefined, 'http://host:2/tr/.well-known/agent.json', undefined, 'http://host:2/tr'],
     ['http://localhost:9999/', 'http://10.0.0.5/.well-known/agent-card.json', undefined, 'http://10.0.0.5/'],
     ['https://api.example/a2a', 'http://10.0.0.5/card.json', 'https://api.example/card.json', 'http://10.0.0.5/a2a'],

@@ -2,9 +2,11 @@
  * Gives real agents the same tasks through a node and with the official client, and compares words and outcomes. With
  * ROLLCALL_TEST_RECORD=1 it writes the recordings that packages/serving/test/agent-recordings.test.ts replays.
  */
+
 import { writeFileSync } from 'node:fs'
 import { Message, Task } from '@a2a-js/sdk'
 import { ClientFactory, DefaultAgentCardResolver, JsonRpcTransportFactory } from '@a2a-js/sdk/client'
+import { RollcallClient } from '@rollcall/client'
 import { taskIn } from '@rollcall/protocol'
 import { FRAMEWORKS, startFramework } from '../../clients/frameworks/start.ts'
 import { until } from '../../e2e/support/wait.ts'
@@ -111,17 +113,54 @@ const compare = async ({ name, url, card, exchanges }, model, { quick, say }) =>
   }
 }
 
+/** A program holds one task that works and one that asks, while the watcher is killed. Both must end as they do directly. */
+const holdAcross = async ({ name, url }, program, restart, { say }) => {
+  const client = await factory.createFromUrl(`${url}/`)
+  const messages = FRAMEWORKS[name].cannotAsk ? ['slow'] : ['slow', 'ask']
+  const tasks = await Promise.all(messages.map((message) => program.startTask(`bench/${name}`, message)))
+  const question = tasks[1] && (await Array.fromAsync(tasks[1].events())).at(-1)
+  const expected = Promise.all([
+    directly(client, 'slow'),
+    question && directly(client, 'ask').then(({ task }) => directly(client, 'yes', task)),
+  ])
+  await restart()
+  if (question) await tasks[1].answer('yes')
+  let same = 0
+  for (const [at, task] of tasks.entries()) {
+    const ours = await task.result().then(({ content }) => comparable(content.map(({ text }) => text)), String)
+    const theirs = comparable((await expected)[at].texts)
+    if (ours === theirs) same++
+    else say(`${name}, ${messages[at]} across a restart: "${ours}", but directly "${theirs}"`)
+  }
+  return {
+    what: `${name}: the same across a restart`,
+    value: same,
+    unit: 'tasks',
+    goal: { is: 'at least', value: messages.length },
+  }
+}
+
 export const frameworks = (options) =>
   onStage(1, [], async ({ desk, urls, mint, watch, caller }) => {
     const agents = []
     try {
       for (const name of Object.keys(FRAMEWORKS)) agents.push(await startFramework(name, desk.home))
-      watch(
+      const watcher = watch(
         'east',
         agents.map(({ name, url }) => ({ name, url, callable: true })),
       )
       const model = await caller(urls[0], await mint())
-      return await Promise.all(agents.map((agent) => compare(agent, model, options)))
+      const compared = await Promise.all(agents.map((agent) => compare(agent, model, options)))
+      const [program, restarted] = [
+        new RollcallClient({ registries: urls, token: await mint() }),
+        Promise.withResolvers(),
+      ]
+      let waiting = 0
+      const restart = () => {
+        if (++waiting === agents.length) restarted.resolve(watcher.kill().then(watcher.start))
+        return restarted.promise
+      }
+      return [...compared, ...(await Promise.all(agents.map((agent) => holdAcross(agent, program, restart, options))))]
     } finally {
       for (const { stop } of agents) stop()
     }

@@ -64,7 +64,9 @@ export const endpointOf = (
     return named.href
   const base = baseOf(own)
   const path = named?.pathname ?? (base || '/')
-  const isMapped = front?.origin === named?.origin && front !== undefined && isBelow(path, baseOf(front))
+  // The registry has only the beginning of an address with a part that may be a secret, such as the id of LangGraph's assistant.
+  const isCut = front?.origin === own.origin && isBelow(base, baseOf(front))
+  const isMapped = front?.origin === named?.origin && front !== undefined && !isCut && isBelow(path, baseOf(front))
   own.pathname = isMapped ? base + path.slice(baseOf(front).length) : path
   if (!isMapped && named?.origin !== own.origin && !isBelow(path, base)) own.pathname = base + path
   // The query of the address may select the agent, or admit the watcher.
