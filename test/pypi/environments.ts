@@ -13,9 +13,10 @@ export const PYTHON = '3.15'
 export const ENVIRONMENTS: Readonly<Record<string, Environment>> = {
   'a2a-sdk': { packages: ['a2a-sdk[signing,http-server]', 'uvicorn'] },
   adk: { packages: ['google-adk[a2a]', 'a2a-sdk[http-server]'] },
-  checks: { packages: ['mypy', 'ruff'] },
+  // mypy reads the types of httpx2.
+  checks: { packages: ['httpx2', 'mypy', 'ruff'] },
   // Includes the build backend, so that a failure of the build itself is not mistaken for a missing registry.
-  client: { packages: ['cryptography', 'flit-core', 'websockets'] },
+  client: { packages: ['cryptography', 'flit-core', 'httpx2', 'websockets'] },
   'excel-mcp-server': { packages: ['excel-mcp-server'] },
   fastapi: { packages: ['fastapi', 'python-multipart', 'uvicorn'] },
   fastmcp: { packages: ['fastmcp'] },

@@ -14,6 +14,8 @@ from urllib.error import HTTPError
 from urllib.parse import quote, urlencode
 from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
+from .calls import TASK_PATIENCE_SECONDS
+from .calls.blocking import CallClient
 from .contents import CONTENTS_MEDIA_TYPE, same_value, split_contents
 from .errors import RollcallError, error_of_response
 from .heartbeats import Heartbeats
@@ -72,19 +74,27 @@ class _NoRedirects(HTTPRedirectHandler):
 _opener = build_opener(_NoRedirects, ProxyHandler({}))
 
 
-class Client:
+class Client(CallClient):
     """Client of a registry. Requests go to the first node that answers.
 
-    `registries` are URLs of nodes, for example `["http://127.0.0.1:8081"]`. Only searches work without a key.
+    `registries` are URLs of nodes, for example `["http://127.0.0.1:8081"]`. Searches, calls and tasks need no key.
 
     `token` goes with every request, for private registries and for those that limit registrations. A function is called
     for each request, for tokens that rotate. Without a token, a key still reads what it owns.
+
+    `task_patience` is for how many seconds a task may be out of reach before its methods fail.
     """
 
-    def __init__(self, registries: str | Iterable[str], key: Key | None = None, *, token: Token | None = None) -> None:
-        self._token = token
+    def __init__(
+        self,
+        registries: str | Iterable[str],
+        key: Key | None = None,
+        *,
+        token: Token | None = None,
+        task_patience: float = TASK_PATIENCE_SECONDS,
+    ) -> None:
         self._registries = registry_urls(registries)
-        self._nodes = Nodes(self._registries)
+        super().__init__(Nodes(self._registries), token, task_patience)
         self._key = key
         #: Called with the refusal of a registration. Returns True if it has created what was missing.
         self._provide: Callable[[RollcallError, str], bool] | None = None

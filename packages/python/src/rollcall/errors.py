@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from typing import Any
+from typing import Any, Literal
 
 #: Codes of requests that can succeed later or on another node.
 RETRYABLE = frozenset(
@@ -31,7 +31,15 @@ class RollcallError(Exception):
     """
 
     def __init__(
-        self, code: str, message: str, *, status: int | None = None, request_id: str | None = None, details: object = None
+        self,
+        code: str,
+        message: str,
+        *,
+        status: int | None = None,
+        request_id: str | None = None,
+        details: object = None,
+        ran: Literal["no", "maybe"] | None = None,
+        retry_after: float | None = None,
     ) -> None:
         super().__init__(f"{code}: {message}" + ("" if request_id is None else f" (request {request_id})"))
         self.code = code
@@ -42,6 +50,10 @@ class RollcallError(Exception):
         self.request_id = request_id
         #: Further members that some codes have (docs/api.md).
         self.details: dict[str, Any] = details if isinstance(details, dict) else {}
+        #: For a call of a tool or a step of a task: `no` if nothing has run, so that it is safe to repeat.
+        self.ran = ran
+        #: Seconds that the node asks a caller to wait.
+        self.retry_after = retry_after
 
     @property
     def retryable(self) -> bool:
@@ -55,6 +67,6 @@ def error_of_response(status: int, body: bytes) -> RollcallError:
         answer = json.loads(body)
         code, message, request_id = answer["error"], answer["message"], answer["request_id"]
         return RollcallError(code, message, status=status, request_id=request_id, details=answer.get("details"))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         code = "unreachable" if status >= 500 else "malformed"
         return RollcallError(code, f"unexpected HTTP status {status}; check that this is a registry", status=status)
