@@ -5,7 +5,8 @@ import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { RollcallClient, ToolError } from '@rollcall/client'
 import { company, eventually } from './support/company.ts'
-import { startLedger, toolOf } from './support/ledger.ts'
+import { FAULTS } from './support/first-node.ts'
+import { startLedger, withTasks } from './support/ledger.ts'
 
 const SETTINGS = ['access.read=token']
 const { cluster, a, b, mint, payments, support, watch, callable, editor, atEnd } = await company(SETTINGS)
@@ -40,23 +41,6 @@ test('a program finds a tool and calls it, with all digits, and an error of the 
   await assert.rejects(client.call(tool.id, '[1]'), { code: 'validation_failed', ran: 'no' })
 })
 
-/** How the first node fails, and whether the call may then go to the second. */
-const FAULTS = {
-  'is not there': [undefined, true],
-  'hangs from the start': [() => undefined, true, 'also when asked whether it is ready'],
-  'refuses while it stops': [
-    (response) => response.writeHead(503).end('{"error":"node_not_ready","ran":"no","request_id":"1"}'),
-    true,
-  ],
-  'closes the connection': [(response) => response.destroy(), false],
-  'breaks its answer off': [(response) => response.write('\n', () => response.destroy()), false],
-  'ends its answer early': [(response) => response.end('{"progress":1}\n'), false],
-  'is behind a proxy that fails': [(response) => response.writeHead(503).end('upstream reset'), false],
-  'says that the call may have run': [
-    (response) => response.writeHead(503).end('{"error":"overloaded","ran":"maybe","request_id":"1"}'),
-    false,
-  ],
-}
 for (const [what, [fail, mayMove, isNeverReady]] of Object.entries(FAULTS))
   test(`R10: if a node ${what}, the call ${mayMove ? 'goes to the next one' : 'is not repeated'}`, async (t) => {
     const node = createServer(({ url }, response) =>
@@ -73,28 +57,6 @@ for (const [what, [fail, mayMove, isNeverReady]] of Object.entries(FAULTS))
     )
     assert.deepEqual([outcome, ledger.ran.length - before], mayMove ? ['done', 1] : ['maybe', 0])
   })
-
-/** Makes the server run its first tool as a task of MCP 2025-11-25, which ends when the test says so. */
-const withTasks = (server) => {
-  const tasks = []
-  const of = ({ taskId }) => tasks.find((task) => task.taskId === taskId)
-  server.tasks = tasks
-  server.tools = [
-    toolOf('research', 'Researches.', { execution: { taskSupport: 'required' } }),
-    toolOf('plain', 'Is plain.'),
-  ]
-  server.results = {
-    'tools/call': ({ task, arguments: { topic } }) =>
-      task && {
-        task: tasks[
-          tasks.push({ taskId: crypto.randomUUID(), status: 'working', statusMessage: 'reading', topic }) - 1
-        ],
-      },
-    'tasks/get': of,
-    'tasks/cancel': (params) => Object.assign(of(params), { status: 'cancelled' }),
-    'tasks/result': (params) => ({ content: [{ type: 'text', text: `all about ${of(params).topic}` }] }),
-  }
-}
 
 test('R14b: a tool that must run as a task runs for every caller, and one who leaves cancels it', async () => {
   const { tasks } = await offer('slow', withTasks)

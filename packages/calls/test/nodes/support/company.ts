@@ -28,10 +28,10 @@ export const company = async (settings = ['access.read=token'], cluster = new Lo
   return {
     ...{ cluster, a, b, mint, payments, support, listed },
     /** Resolves when the node of the callers has the tool, and the tunnel of its watcher. */
-    callable: (id) =>
+    callable: (id, node = b) =>
       eventually(id, async () => {
         const headers = { authorization: `Bearer ${support}` }
-        return (await (await fetch(`${b.url}/v1/tools/definition?id=${id}`, { headers })).json()).callable
+        return (await (await fetch(`${node.url}/v1/tools/definition?id=${id}`, { headers })).json()).callable
       }),
     atEnd: (end) => ends.push(end),
     server: async (options) => {

@@ -70,3 +70,25 @@ export const startLedger = async () => {
     close: () => http.close().closeAllConnections(),
   })
 }
+
+/** Makes the server run its first tool as a task of MCP 2025-11-25, which ends when the test says so. */
+export const withTasks = (server) => {
+  const tasks = []
+  const of = ({ taskId }) => tasks.find((task) => task.taskId === taskId)
+  server.tasks = tasks
+  server.tools = [
+    toolOf('research', 'Researches.', { execution: { taskSupport: 'required' } }),
+    toolOf('plain', 'Is plain.'),
+  ]
+  server.results = {
+    'tools/call': ({ task, arguments: { topic } }) =>
+      task && {
+        task: tasks[
+          tasks.push({ taskId: crypto.randomUUID(), status: 'working', statusMessage: 'reading', topic }) - 1
+        ],
+      },
+    'tasks/get': of,
+    'tasks/cancel': (params) => Object.assign(of(params), { status: 'cancelled' }),
+    'tasks/result': (params) => ({ content: [{ type: 'text', text: `all about ${of(params).topic}` }] }),
+  }
+}
