@@ -1,6 +1,6 @@
 // A weather agent. Every node of the registry lists it as active while it runs.
 import { createServer } from 'node:http'
-import { fileSigner, startEntity } from '@rollcall/client/node'
+import { fileSigner, startEntity } from 'rollcall/client/node'
 
 createServer((_request, response) => response.end('Sunny\n')).listen(5000, '127.0.0.1')
 

@@ -1,6 +1,7 @@
 // Keeps a copy of a registry in PostgreSQL, for queries that a node does not answer, or for more entities than a node can hold.
-import { type Entity, RollcallClient, RollcallError } from '@rollcall/client'
+
 import postgres from 'postgres'
+import { type Entity, RollcallClient, RollcallError } from 'rollcall/client'
 
 const registry = new RollcallClient({ registries: ['http://127.0.0.1:8081', 'http://127.0.0.1:8082'] })
 // Reads PGHOST, PGDATABASE, PGUSER and PGPASSWORD.

@@ -35,8 +35,7 @@ after(async () => {
 })
 
 const startCopy = (): ChildProcess => {
-  const args = ['--conditions=@rollcall/source', 'search-in-postgres.ts']
-  const child = spawn(process.execPath, args, {
+  const child = spawn(process.execPath, ['search-in-postgres.ts'], {
     cwd: folder,
     env: { ...process.env, ...database.env },
     stdio: ['ignore', 'ignore', 'inherit'],

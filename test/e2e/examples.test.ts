@@ -60,7 +60,7 @@ const folderOf = async (language: string): Promise<string> => {
 test('the agent in TypeScript is active on all nodes until it ends', async () => {
   const path = await folderOf('typescript')
   await copyExample(cluster, path, 'agent.ts')
-  await checkAgent(cluster, path, [process.execPath, '--conditions=@rollcall/source', 'agent.ts'])
+  await checkAgent(cluster, path, [process.execPath, 'agent.ts'])
 })
 
 test('the agent in Go is active on all nodes until it ends', { skip: withoutGo }, async () => {

@@ -2,17 +2,28 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { readKeyFile } from '@rollcall/identity/node'
 import { entityIdOf } from '@rollcall/protocol'
+import { stageProgram } from '../../../scripts/pack/program.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { freePort } from './free-port.ts'
 import type { Cluster } from './node-process.ts'
 import { until, within } from './wait.ts'
 
+/** Puts the package `rollcall` into a folder of the checkout, whose dependencies it then finds. */
+export const installPackage = async (folder: string): Promise<void> => {
+  const target = join(folder, 'node_modules/rollcall')
+  await mkdir(target, { recursive: true })
+  // Otherwise the name would mean the checkout itself.
+  await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n')
+  await stageProgram(target)
+}
+
 /** Copies files of docs/examples to `folder`, with the addresses of this cluster and a free port for the agent. */
 export const copyExample = async (cluster: Cluster, folder: string, ...files: readonly string[]): Promise<void> => {
+  if (files.some((file) => file.endsWith('.ts'))) await installPackage(folder)
   const port = String(await freePort())
   for (const file of files) {
     const text = await readFile(join(repoRoot, 'docs/examples', file), 'utf8')

@@ -1,0 +1,27 @@
+"""Looks up an invoice with a tool, and has an agent write a report on it. Nodes may stop meanwhile."""
+
+import asyncio
+import os
+
+import rollcall
+
+
+async def main() -> None:
+    nodes = os.environ["ROLLCALL_REGISTRY_URL"]  # one URL, or several with commas
+    async with rollcall.AsyncClient(nodes, token=os.environ["ROLLCALL_TOKEN"]) as rc:
+        tool = (await rc.find_tools("look up an invoice"))[0]
+        invoice = await rc.call(tool.id, {"id": 7})
+
+        task = await rc.start_task("payments/researcher", f"Write a report on {invoice.text}")
+        async for event in task.events():
+            match event:
+                case rollcall.Chunk(text):
+                    print(text, end="", flush=True)
+                case rollcall.Question(text):
+                    await task.answer(await asyncio.to_thread(input, f"\n{text} "))
+
+        report = await task.result()
+        print(f"\nResult: {report.text}")
+
+
+asyncio.run(main())

@@ -1,0 +1,23 @@
+// Looks up an invoice with a tool, and has an agent write a report on it. Nodes may stop meanwhile.
+import { createInterface } from 'node:readline/promises'
+import { RollcallClient } from 'rollcall/client'
+
+// One URL, or several with commas.
+const { ROLLCALL_REGISTRY_URL: nodes = '', ROLLCALL_TOKEN: token = '' } = process.env
+const rc = new RollcallClient({ registries: [nodes], token })
+
+const [tool] = await rc.findTools('look up an invoice')
+if (tool === undefined) throw new Error('no tool looks up invoices')
+const invoice = await rc.call(tool.id, { id: 7 })
+
+const task = await rc.startTask('payments/researcher', `Write a report on ${invoice.text}`)
+for await (const event of task.events()) {
+  if (event.type === 'chunk') process.stdout.write(event.text)
+  if (event.type === 'question') {
+    using terminal = createInterface(process.stdin, process.stdout)
+    await task.answer(await terminal.question(`\n${event.text} `))
+  }
+}
+
+const report = await task.result()
+console.log(`\nResult: ${report.text}`)
