@@ -146,6 +146,21 @@ for proxy in ["ada:made-up-wrong@${proxy.address}", "http://ada:made-up/word@${p
     }),
   )
 
+  test('calls from Python use it, and have not run after a refusal', { skip: withoutPython }, () =>
+    through([`POST ${node.origin}/v1/calls`, `CONNECT ${secure}`], async () => {
+      const program = `
+for password in ("made-up-word", "made-up-wrong"):
+    os.environ["HTTP_PROXY"] = os.environ["https_proxy"] = f"ada:{password}@${proxy.address}"
+    for registry in ("${node.host}", "https://${secure}"):
+        try:
+            Client(registry).call("nobody:nothing")
+        except RollcallError as error:
+            print(error.ran, error.request_id is not None, "through the proxy" in str(error), "made-up" in str(error))`
+      const [byNode, byProxy] = ['no True False False\n', 'no False True False\n']
+      assert.equal(await runPython(program, variables()), byNode.repeat(2) + byProxy.repeat(2))
+    }),
+  )
+
   describe('that answers CONNECT with another 2xx than 200', async () => {
     const servers = await new ManyServers().start()
     const agent = await withTls(new URL(servers.url))

@@ -170,7 +170,9 @@ class Transport:
             async with aclosing(body):
                 reader = _Reader(body)
                 if not response.is_success:
-                    raise refusal(response, await reader.rest(), node, proxy, only_reads=only_reads)
+                    # A proxy that refuses may reset the connection within its page, which must not hide the status.
+                    is_page = response.headers.get("content-type", "").startswith("text/html")
+                    raise refusal(response, b"" if is_page else await reader.rest(), node, proxy, only_reads=only_reads)
                 self._nodes.current = node
                 if is_document:
                     yield self._take(await reader.rest(), node, response)
