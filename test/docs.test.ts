@@ -75,7 +75,7 @@ test('the runbooks explain every kind of warning', () => {
 })
 
 test('the manual names every program of docs/examples', () => {
-  const pages = read('docs/client.md') + read('docs/operating.md') + read('docs/rules.md')
+  const pages = read('docs/agents.md') + read('docs/client.md') + read('docs/operating.md') + read('docs/rules.md')
   const programs = listRepo((path) => /^docs\/examples\/.*\.(?:ts|py|go)$/.test(path))
   assert.ok(programs.length > 0)
   for (const path of programs) assert.ok(pages.includes(path.replace('docs/', '')), path)
@@ -131,4 +131,9 @@ test('the pages separate thousands by commas', () => {
     const prose = read(path).replaceAll(/```.*?```|`[^`]*`/gs, '')
     assert.equal(/\b\d{1,3}(?: |\n *)\d{3}\b/.exec(prose)?.[0], undefined, path)
   }
+})
+
+test('the page on agents prints the orchestrators that the tests run', () => {
+  for (const file of ['orchestrator.py', 'orchestrator.ts'])
+    assert.ok(read('docs/agents.md').includes(read(`docs/examples/${file}`)), file)
 })

@@ -233,7 +233,7 @@ print(event.type, event.state)
 with failure(): await task.result()`
       const before = author.canceled.length
       assert.deepEqual(await run(t, program, { OTHER: await mint.support(`--note other-${kind}`) }), [
-        ...Array(3).fill('task_lost no'),
+        ...['task_lost maybe', 'task_lost no', 'task_lost no'],
         ...['canceled', 'end canceled', 'tool_error maybe'],
       ])
       assert.equal(author.canceled.length, before + 1)
@@ -316,7 +316,7 @@ for id in ("task_1_seal", "task_1_seal_end"):
 print(*[event.type async for event in rc.task("a", "task_1_seal").events()])
 async with AsyncClient(NODES.split(",")[1], task_patience=0.01) as hasty:
     with failure(): await hasty.task("a", "task_1_seal").result()`
-      assert.deepEqual(await run(t, program, { nodes: [first, second] }), ['chunk reset end', 'unreachable no'])
+      assert.deepEqual(await run(t, program, { nodes: [first, second] }), ['chunk reset end', 'unreachable maybe'])
       assert.match(second.asked[0].url, /&after=c1$/)
     })
 

@@ -24,6 +24,7 @@ export const cancellation = (call: McpCall, id: string, skill = ''): McpCall => 
   return {
     ...call,
     signal: new AbortController().signal,
+    tag: undefined,
     headers: {},
     message: toolRequest(skill, argumentsOf(task)),
     session: { kind: 'window', name: '', isModel: false, onlyReads: false, task },

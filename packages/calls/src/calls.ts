@@ -144,7 +144,7 @@ export class Calls {
       if (task === undefined || (result.ok && result.value !== 'canceled')) return result
       if (!result.ok && result !== CANCELED && result !== TOKEN_ENDED) return withTask(result, task) ?? result
       const skill = skillOf(this.#host.registry, service, call.caller)
-      void Promise.allSettled([this.#limited(cancellation(call, task, skill), service)])
+      void Promise.allSettled([this.send(cancellation(call, task, skill), service)])
       return result
     } finally {
       this.#streams.delete(ending)

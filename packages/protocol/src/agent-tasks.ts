@@ -35,7 +35,7 @@ export const TASK_META = 'rollcall/task'
 
 export const taskIn = (result: JsonObject): { readonly task: string; readonly state: TaskState } | undefined => {
   const { task, state } = objectAt(result, '_meta', TASK_META)
-  return typeof task === 'string' && typeof state === 'string' ? { task, state: state as TaskState } : undefined
+  return parseHandle(task) && typeof state === 'string' ? { task: String(task), state: state as TaskState } : undefined
 }
 
 /**
@@ -73,7 +73,7 @@ export interface TaskStep {
   readonly kind: (typeof TASK_STEPS)[number]
   /** Absent for `start`. */
   readonly id?: string | undefined
-  /** For `follow`: the cursor of the last chunk that the program has. */
+  /** The cursor of the last chunk that the program has. */
   readonly after?: string | undefined
 }
 

@@ -17,8 +17,10 @@ export interface Lines {
 }
 
 /** Aborts if the client leaves before its answer is complete. */
-export const leaving = ({ raw }: Call['reply']): AbortSignal => {
+export const leaving = ({ raw, request }: Call['reply']): AbortSignal => {
   const ending = new AbortController()
+  // The client can leave while its request waits, as for a library to load.
+  if (request.raw.socket.destroyed) ending.abort()
   raw.once('close', () => raw.writableFinished || ending.abort())
   return ending.signal
 }

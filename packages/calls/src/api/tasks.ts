@@ -4,10 +4,11 @@ import { AnyObject } from '@rollcall/answers'
 import { field, inBody, inQuery, invalidField, jsonAnswer } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
-  type Attempt,
+  CALL_LIMITS,
   failureLine,
   HANDLE_CHARS_MAX,
   isOpenTask,
+  type Json,
   objectAt,
   ok,
   parseHandle,
@@ -39,6 +40,10 @@ const TASK = field.convert(
   (id) => (parseHandle(id) ? ok(id) : invalidField('task', 'the id of a task, which begins with task_')),
 )
 
+const AFTER = field.text(CURSOR_CHARS_MAX, {
+  description: 'The cursor of the last event. Without it, all chunks come.',
+})
+
 const STATES: readonly TaskState[] = [
   'working',
   'input_required',
@@ -65,6 +70,9 @@ const StateSchema = Type.Object({
     Type.String({ description: 'What the agent said while it worked, unless the result has it.' }),
   ),
   warning: Type.Optional(Type.String()),
+  events: Type.Optional(
+    Type.Array(AnyObject, { description: 'The chunks before a question or an end that a start or an answer returns.' }),
+  ),
 })
 const Cursor = Type.String({ description: 'Pass it as after, to go on behind this event.' })
 const EventSchema = Type.Union([
@@ -89,10 +97,10 @@ const DOCS = { tag: 'search', responses: { 200: StateSchema } } as const
 const workingLine = (task: string): string => `${JSON.stringify({ type: 'working', task, state: 'working' })}\n`
 
 /** A tool that has answered at once has no task. */
-const stateLine = (result: ToolResult): string | Buffer => {
+const stateLine = (result: ToolResult, events?: readonly Json[]): string | Buffer => {
   const { task = '', state = 'completed', ...more } = objectAt(parseJsonObject(result.meta ?? ''), TASK_META)
   const type = state === 'working' ? state : isOpenTask(state as TaskState) ? 'question' : 'end'
-  const notes = { warning: result.notes.warning, ...more, type, task, state }
+  const notes = { warning: result.notes.warning, ...more, type, task, state, events }
   return type === 'working' ? `${JSON.stringify(notes)}\n` : answerOf({ ...result, notes }, '\n')
 }
 
@@ -103,11 +111,14 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
     task: TaskStep,
     values: WrittenObject = argumentsOf(task),
   ): Promise<Result<unknown>> => {
-    const result: Attempt<ToolResult> = await tools.call({
-      ...toolCallOf(asked, id, values, leaving(asked.reply)),
-      task,
-    })
-    if (result.ok) return jsonAnswer(asked.reply, stateLine(result.value))
+    const events: Json[] = []
+    let bytes = 0
+    const onChunk = (event: Buffer): undefined => {
+      bytes += event.length
+      if (bytes <= 2 * CALL_LIMITS.resultBytesMax) events.push(parseJsonObject(event.toString()) ?? {})
+    }
+    const result = await tools.call({ ...toolCallOf(asked, id, values, leaving(asked.reply)), task, onChunk })
+    if (result.ok) return jsonAnswer(asked.reply, stateLine(result.value, events.length > 0 ? events : undefined))
     const begun = result.details?.task
     return typeof begun === 'string' ? jsonAnswer(asked.reply, workingLine(begun)) : result
   }
@@ -135,9 +146,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
       query: inQuery({
         id: ID,
         task: TASK,
-        after: field.text(CURSOR_CHARS_MAX, {
-          description: 'The cursor of the last event. Without it, all chunks come.',
-        }),
+        after: AFTER,
       }),
       docs: {
         summary: 'Follow a task up to its next question or its end',
@@ -165,7 +174,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
       ...STEP,
       id: 'answerTask',
       endpoint: 'POST /v1/tasks/answer',
-      body: inBody({ id: ID, task: TASK, arguments: ARGUMENTS }),
+      body: inBody({ id: ID, task: TASK, arguments: ARGUMENTS, after: AFTER }),
       docs: {
         ...DOCS,
         summary: "Answer an agent's question",
@@ -173,10 +182,10 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
           'The arguments are message, data or both. With the id that came with the question, the answer reaches only that question, so it is safe to repeat. With the id that came with the end, it starts a new task in the same conversation.',
       },
       handler: (call) => {
-        const { id, task, arguments: given } = call.body
+        const { id, task, after, arguments: given } = call.body
         if (!given.message && !given.data) return invalidField('arguments', 'message, data or both')
         const text = withTextAt(writtenArguments(call.request, given).text, ['task'], JSON.stringify(task))
-        return take(call, id, { kind: 'answer', id: task }, { text, value: { ...given, task } })
+        return take(call, id, { kind: 'answer', id: task, after }, { text, value: { ...given, task } })
       },
     }),
     route({

@@ -26,6 +26,7 @@ import {
   traceIn,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import { leaving } from '../api/line-answer.ts'
 import { type SelectedTools, selectionIn } from '../selections/selections.ts'
 import type { Tools } from '../tools.ts'
 import type { Watches } from '../watches.ts'
@@ -198,13 +199,9 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools, watches: Watches)
   if (message === undefined || !isRequest(message)) return jsonAnswer(reply.code(202), '', 'text/plain; charset=utf-8')
   if (message.method === 'subscriptions/listen' && isStateless(message) && hasSelection(call))
     return streamListChanges(call, watches, { stamp: () => stampOf(selectedFor(tools, call)), subscription: message })
-  const leaving = new AbortController()
-  // The first request waits for the library to load, and its client can leave meanwhile.
-  if (request.raw.socket.destroyed) leaving.abort()
-  reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort())
   const window = request.headers[SESSION]?.slice(0, WINDOW_CHARS_MAX).toString()
   const trace = traceIn(message.params._meta) ?? traceIn(request.headers)
-  const [{ sees }, { signal }, requestId] = [modelOf(call), leaving, request.id]
+  const [{ sees }, signal, requestId] = [modelOf(call), leaving(reply), request.id]
   // One literal, because V8 is slow to spread an object into it.
   return writeAnswer(call, message, (onProgress) =>
     mcp.respond({

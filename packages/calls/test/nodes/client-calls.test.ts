@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
-import { RollcallClient, ToolError } from '@rollcall/client'
+import { RollcallClient, RollcallError, ToolError } from '@rollcall/client'
 import { company, eventually } from './support/company.ts'
 import { FAULTS } from './support/first-node.ts'
 import { startLedger, withTasks } from './support/ledger.ts'
@@ -81,12 +81,36 @@ test('R14b: a program holds the task of a tool across a restart of the watcher, 
   await restart()
   const stranger = clientOf([b.url], await mint.support('--note other'))
   await assert.rejects(stranger.task('held:research', task.id).cancel(), { code: 'task_lost', ran: 'no' })
-  await assert.rejects(client.task('held:plain', task.id).result(), { code: 'task_lost', ran: 'no' })
+  await assert.rejects(client.task('held:plain', task.id).result(), { code: 'task_lost' })
   await assert.rejects(client.startTask('held:plain', {}), { message: /does not run as a task/, ran: 'no' })
   assert.equal(await other.cancel(), 'canceled')
   const onStatus = () => Object.assign(tasks[0], { status: 'completed' })
   assert.equal((await clientOf([a.url]).task('held:research', task.id).result({ onStatus })).text, 'all about tea')
   assert.equal(tasks.length, 2)
+})
+
+test('R14b: the id of a task does not reach a later one that the server gives the same name', async () => {
+  const { tasks, results } = await offer('counted', withTasks)
+  const task = await client.startTask('counted:research', { topic: 'mine' })
+  results['tasks/cancel'] = results['tasks/get']
+  assert.equal(await task.cancel(), 'working')
+  Object.assign(tasks[0], { createdAt: 'later', topic: 'theirs', status: 'completed' })
+  await assert.rejects(task.result(), { code: 'task_lost' })
+})
+
+test('R10: an error that the program throws at a progress does not repeat the call', async () => {
+  const { tasks } = await offer('thrown', withTasks)
+  const own = new RollcallError('unreachable', 'of a nested call', { ran: 'no', details: { task: 'other' } })
+  const onProgress = () => {
+    throw own
+  }
+  assert.equal(
+    await clientOf([a.url, b.url])
+      .call('thrown:research', {}, { onProgress })
+      .catch((error) => error),
+    own,
+  )
+  assert.equal(tasks.length, 1)
 })
 
 test('a program hears once that a service is no longer callable, and nothing old when its node stops', async () => {

@@ -129,6 +129,66 @@ test('R14b: an answer that is repeated reaches neither the running task nor its 
   assert.equal(author.ran.length, 3)
 })
 
+test('R14b: an answer is sent once, although the watcher restarts while the agent still shows its question', async () => {
+  const work = async ({ isAnswer, status, make }) => {
+    if (!isAnswer) return status('INPUT_REQUIRED', 'Pay?')
+    await pen.next('pay')
+    make([{ text: 'paid' }])
+    status('COMPLETED')
+  }
+  const { author, restart } = await offer('silent', { agent: await startAgent({ work }) })
+  const task = await client.startTask('payments/silent', 'invoice')
+  await readerOf(task).stop()
+  const answering = task.answer('yes')
+  await eventually('the answer', () => author.ran.length === 2)
+  await restart()
+  assert.equal(await answering, true)
+  const result = task.result()
+  pen.allow('pay')
+  assert.deepEqual([(await result).text, author.ran.length], ['paid', 2])
+})
+
+test('R14: a task that follows up on another has an id of its own', async () => {
+  const { author, restart } = await offer('again', { agent: await startAgent() })
+  const task = await client.startTask('payments/again', 'hi')
+  await task.result()
+  const first = client.task(task.target, task.id)
+  await task.answer('hold')
+  assert.equal(await first.cancel(), 'completed')
+  await restart(author.release)
+  assert.equal((await client.task(first.target, first.id).result()).text, 'Bonjour (hi)')
+  assert.equal((await task.result()).text, 'Bonjour (hold)')
+  assert.deepEqual([author.ran[1].contextId, author.canceled], [author.ran[0].contextId, []])
+})
+
+test('R14: a replica with another store takes neither a task nor its conversation over', async () => {
+  const { stop } = await offer('apart', { agent: await startAgent() })
+  const task = await client.startTask('payments/apart', 'hi')
+  await task.result()
+  await stop()
+  const { author: other } = await offer('apart', { agent: await startAgent(), options: { name: 'elsewhere' } })
+  const impatient = new RollcallClient({ registries: [b.url], token: support, taskPatienceMs: 0 })
+  await assert.rejects(impatient.task(task.target, task.id).answer('more'), { code: 'agent_offline', ran: 'no' })
+  assert.equal(other.ran.length, 0)
+})
+
+test('R14b: the chunks are whole at an agent that does not stream, also for 200 tasks that start at once', async () => {
+  const skills = [{ id: 'proofread', name: 'proofread', description: 'Writes.', tags: [] }]
+  const { author } = await offer('quick', {
+    agent: await startAuthor(() => undefined, 4, { streaming: false, skills }),
+  })
+  const hold = async (_, at) => {
+    const task = await client.startTask('payments/quick', `t${at}`)
+    const reader = readerOf(task)
+    await reader.stop()
+    await task.answer('2027')
+    const { made, text } = await reader.stop()
+    assert.deepEqual([made, text], [`t${at} a1 2027 b1 `, made])
+  }
+  await Promise.all(Array.from({ length: 200 }, hold))
+  assert.equal(author.ran.length, 400)
+})
+
 test('R14: the id of a task is of no use to another caller, at another service, or with any character changed', async () => {
   const { author, restart } = await offer('sealed')
   await offer('neighbour')
@@ -136,7 +196,7 @@ test('R14: the id of a task is of no use to another caller, at another service, 
   const stranger = clientOf(await mint.support('--note desk-3'))
   const refused = (who, target, id) =>
     Promise.all([
-      assert.rejects(who.task(target, id).result(), { code: /^(?:task_lost|validation_failed)$/, ran: 'no' }),
+      assert.rejects(who.task(target, id).result(), { code: /^(?:task_lost|validation_failed)$/ }),
       assert.rejects(who.task(target, id).answer('2027'), { code: /^(?:task_lost|validation_failed)$/, ran: 'no' }),
       assert.rejects(who.task(target, id).cancel(), { code: /^(?:task_lost|validation_failed)$/, ran: 'no' }),
     ])
@@ -157,9 +217,11 @@ test('R14: the id of a task is of no use to another caller, at another service, 
 test('R14: a task that its agent has forgotten is lost, and is not started again', async () => {
   const { author, restart } = await offer('forgetful')
   const task = await client.startTask('payments/forgetful', 'gone')
+  const called = client.call('forgetful:report', { message: 'gone too' }).catch((error) => error)
+  await eventually('both tasks', () => author.ran.length === 2)
   await restart(author.forget)
   await assert.rejects(task.result(), { code: 'task_lost', message: /no longer knows it/ })
-  assert.equal(author.ran.length, 1)
+  assert.deepEqual([(await called).ran, author.ran.length], ['maybe', 2])
 })
 
 test('R14: the stop of the node that has the tunnel cancels no task, and each caller has its id', async () => {

@@ -107,16 +107,19 @@ export class CallClient {
   async call(id: string, values: Arguments = {}, options: CallToolOptions = {}): Promise<ToolResult> {
     const { signal, onProgress } = options
     const body = withTextAt(JSON.stringify({ id, stream: true }), ['arguments'], textOfArguments(values))
+    let isInCallback = false
     const isResult = ({ value }: Line): boolean => {
       const progress = progressIn(value)
+      isInCallback = true
       if (progress !== undefined) onProgress?.(progress)
+      isInCallback = false
       return value.result !== undefined
     }
     let line: Line
     try {
       line = await this.#tasks.transport.send({ path: '/v1/calls', body, isStream: true, signal }, isResult)
     } catch (error) {
-      const begun = error instanceof RollcallError && error.details?.task
+      const begun = !isInCallback && error instanceof RollcallError && error.details?.task
       if (typeof begun !== 'string') throw error
       return this.#finish(id, begun, options)
     }
@@ -135,7 +138,16 @@ export class CallClient {
    */
   async startTask(target: string, input: TaskInput, { signal }: TaskOptions = {}): Promise<Task> {
     const request = { path: '/v1/tasks', body: bodyOf(target, input), isStream: false, signal }
-    return new Task(this.#tasks, target, await this.#tasks.transport.send(request))
+    const patience = new Patience(this.io, DEADLINE_MS)
+    for (;;) {
+      try {
+        return new Task(this.#tasks, target, await this.#tasks.transport.send(request))
+      } catch (error) {
+        // A program may start more tasks at once than a watcher takes calls.
+        if (!(error instanceof RollcallError) || error.code !== 'rate_limited' || error.ran !== 'no') throw error
+        await patience.outlast(error, signal)
+      }
+    }
   }
 
   /** Returns a task that this caller has started earlier, also in another process. Its events begin with all chunks so far. */

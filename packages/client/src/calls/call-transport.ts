@@ -36,13 +36,13 @@ const FRESH_MS = 1_000
 const STREAM_SILENCE_MS = 3 * CALL_LIMITS.keepAliveMs
 /** A node waits for a tunnel, for guards, and then 45 s for an agent. */
 const STEP_SILENCE_MS = 90_000
-/** The node puts a few members around a result. */
-const LINE_CHARS_MAX = 2 * CALL_LIMITS.resultBytesMax
+/** The answer to a step has a result, and its chunks. */
+const LINE_CHARS_MAX = 4 * CALL_LIMITS.resultBytesMax
 /** These are about one node, and not about the call. */
 const OF_NODE: ReadonlySet<string> = new Set(['unreachable', 'node_not_ready', 'overloaded', 'storage_unavailable'])
 
-const withRan = (error: RollcallError, ran: 'no' | 'maybe'): RollcallError =>
-  new RollcallError(error.code, error.message, { ...error, cause: error.cause, ran })
+export const withRan = (error: RollcallError, ran: 'no' | 'maybe', details = error.details): RollcallError =>
+  new RollcallError(error.code, error.message, { ...error, cause: error.cause, details, ran })
 
 export const brokenCall = (registry: string, reason: string): RollcallError =>
   new RollcallError('call_interrupted', `the connection to ${registry} broke: ${reason}. The call may have run`, {
@@ -62,14 +62,19 @@ export class CallTransport {
   async send(request: CallRequest, isLast: (line: Line) => boolean = () => true): Promise<Line> {
     const failures: RollcallError[] = []
     for (const registry of await this.nodes(request.signal)) {
+      let hasAnswered = false
       try {
         let last: Line | undefined
         // Reading to the end keeps the connection for the next call.
-        for await (const line of this.lines(registry, request)) if (isLast(line)) last = line
+        for await (const line of this.lines(registry, request)) {
+          hasAnswered = true
+          if (isLast(line)) last = line
+        }
         if (last !== undefined) return last
         throw brokenCall(registry, 'the answer has no result')
       } catch (error) {
-        if (!(error instanceof RollcallError) || error.ran !== 'no' || !OF_NODE.has(error.code)) throw error
+        if (hasAnswered || !(error instanceof RollcallError) || error.ran !== 'no' || !OF_NODE.has(error.code))
+          throw error
         failures.push(error)
       }
     }

@@ -1,7 +1,7 @@
 /** A task that a program holds. It goes on at its agent whatever happens to this program, to the nodes and to the watcher. */
 import { isJsonObject, type JsonObject, parseHandle, SEEN_END, type TaskState } from '@rollcall/protocol'
 import { RollcallError } from '../errors.ts'
-import { brokenCall, type CallTransport, type Line } from './call-transport.ts'
+import { brokenCall, type CallTransport, type Line, withRan } from './call-transport.ts'
 import type { Patience } from './patience.ts'
 import { ToolError, ToolResult, textsOf } from './tool-result.ts'
 
@@ -33,8 +33,8 @@ export interface TaskIo {
   newPatience(): Patience
 }
 
-export const bodyOf = (id: string, input: TaskInput, task?: string): string =>
-  JSON.stringify({ id, task, arguments: typeof input === 'string' ? { message: input } : input })
+export const bodyOf = (id: string, input: TaskInput, task?: string, after?: string): string =>
+  JSON.stringify({ id, task, after, arguments: typeof input === 'string' ? { message: input } : input })
 
 export const ENDS_OF_TASKS: Readonly<Partial<Record<TaskState, string>>> = {
   input_required: 'the agent waits for an answer',
@@ -51,6 +51,8 @@ export class Task {
   #id: string
   #state: TaskState = 'working'
   #cursor = ''
+  /** The chunks that have come with the answer to a step. */
+  #unread: JsonObject[] = []
   /** Answers and cancellations so far. */
   #steps = 0
   /** The question or the end, until a loop over the events has got it. The end stays. */
@@ -61,7 +63,7 @@ export class Task {
     this.#io = io
     this.target = target
     this.#id = typeof begun === 'string' ? begun : ''
-    if (typeof begun !== 'string') this.#take(begun)
+    if (typeof begun !== 'string') this.#step(begun)
   }
 
   /** With `target`, this resumes the task in any process of the same caller. Save the newest, which says what you have seen. */
@@ -80,6 +82,7 @@ export class Task {
    */
   async *events({ signal }: TaskOptions = {}): AsyncGenerator<TaskEvent> {
     for (;;) {
+      for (let next = this.#unread.shift(); next; next = this.#unread.shift()) yield* this.#eventsIn(next)
       if (this.#stop === undefined) yield* this.#follow(signal)
       const [stop, steps] = [this.#stop as Stop, this.#steps]
       // The task may go on without an answer, as after an authorization.
@@ -106,7 +109,7 @@ export class Task {
    */
   async answer(input: TaskInput, { signal }: TaskOptions = {}): Promise<boolean> {
     const [patience, wasOver] = [this.#io.newPatience(), this.#stop?.type === 'end']
-    const body = bodyOf(this.target, input, this.#id)
+    const body = bodyOf(this.target, input, this.#id, wasOver ? '' : this.#cursor)
     // The watcher gives such an answer only to the question in the id.
     const isRepeatable = ![undefined, SEEN_END].includes(parseHandle(this.#id)?.seen)
     for (let mayBeSent = false; ;) {
@@ -119,9 +122,7 @@ export class Task {
         mayBeSent ||= error instanceof RollcallError && error.ran === 'maybe'
         if (mayBeSent && !isRepeatable) throw error
         await patience.outlast(error, signal).catch((last: RollcallError) => {
-          throw mayBeSent && last.ran === 'no'
-            ? new RollcallError(last.code, last.message, { ...last, ran: 'maybe' })
-            : last
+          throw mayBeSent && last.ran === 'no' ? withRan(last, 'maybe') : last
         })
       }
     }
@@ -161,9 +162,14 @@ export class Task {
       } catch (error) {
         // A node that is cut off from the watcher is ready all the same.
         if (error instanceof RollcallError && error.registry !== undefined) transport.leave(error.registry)
-        if (this.#stop === undefined) await patience.outlast(error, signal)
+        if (this.#stop === undefined) await patience.outlast(error, signal).catch(this.#rethrow)
       }
     }
+  }
+
+  /** The task has begun, whatever has become of the request that followed it. */
+  readonly #rethrow = (error: unknown): never => {
+    throw error instanceof RollcallError ? withRan(error, 'maybe', { ...error.details, task: this.#id }) : error
   }
 
   get #hasEnded(): boolean {
@@ -181,6 +187,7 @@ export class Task {
 
   #step(line: Line): void {
     this.#steps++
+    this.#unread = [line.value.events].flat().filter(isJsonObject)
     this.#take(line)
   }
 

@@ -1,5 +1,5 @@
 /**
- * One task of one caller, and the tasks that follow up on it. Its stream stays open between two waits, because the task that an agent
+ * One task of one caller. Its stream stays open between two waits, because the task that an agent
  * stores says less: it can lack the question or the reason of a failure, and never tells which chunks belong together.
  */
 
@@ -26,14 +26,14 @@ import {
   untilAborted,
 } from '@rollcall/upstream'
 import type { Made } from '../tasks/chunk-feed.ts'
-import type { TaskName } from '../tasks/task-ids.ts'
+import type { Opened, TaskName } from '../tasks/task-ids.ts'
 import type { Agent } from '../types.ts'
 import type { AgentClient } from './agent-client.ts'
 import { AgentError } from './answers.ts'
 import { answerTo } from './questions.ts'
 import { type Mark, type Report, seenOf, UNSEEN } from './report.ts'
 import { IDLE_STREAMS, type Outcome, type TaskMemory } from './task-memory.ts'
-import { asksTheSame, Turn } from './turn.ts'
+import { asksTheSame, hasAnswer, Turn } from './turn.ts'
 import type { Task, Update } from './updates.ts'
 
 export interface Wait {
@@ -84,6 +84,9 @@ const SILENT: Report = {
 }
 const MOVED_ON: Report = { state: 'working', content: [], remark: UNSEEN }
 const LEFT_OPEN = 'The agent has not ended its answer, which may therefore be incomplete.'
+
+const isForOneQuestion = ({ seen, isProgram }: Answering): boolean =>
+  isProgram && seen !== undefined && seen !== SEEN_END
 
 export class AgentTask {
   /** Its end has been told to the caller. */
@@ -140,33 +143,34 @@ export class AgentTask {
     return this.hasRequest || this.#waiters.size > 0
   }
 
-  /** Sends the first message. Returns undefined if the wait has ended first. @throws Error */
-  begin(parts: readonly JsonObject[], wait: Wait): Promise<Report | undefined> {
-    return this.#send(parts, new Turn(), wait)
+  /** Sends the first message. Returns undefined if the wait has ended first. @param earlier a task on which it follows up. @throws Error */
+  begin(parts: readonly JsonObject[], wait: Wait, earlier?: TaskName): Promise<Report | undefined> {
+    return this.#send(parts, new Turn('', earlier?.contextId), wait, earlier?.taskId)
   }
 
   /** Takes a task up that another watcher has begun, or this one before a restart. Returns false if the agent lacks it. @throws Error */
-  async recover({ taskId, contextId }: TaskName, hasSeenEnd: boolean, signal: AbortSignal): Promise<boolean> {
-    ;[this.#turn, this.isOver, this.#hasOwnEnd] = [new Turn(taskId, contextId), hasSeenEnd, taskId === '']
-    if (taskId === '') return true
-    const task = await (await this.#init.connect()).get(taskId, signal)
+  async recover({ taskId, contextId, isFromHere }: Opened, hasSeenEnd: boolean, signal: AbortSignal): Promise<boolean> {
+    const task = taskId === '' ? undefined : await (await this.#init.connect()).get(taskId, signal)
     // An agent that counts its tasks gives the same id to another caller after its restart.
-    if (task !== undefined && ['', contextId].includes(task.contextId))
-      return true
-      // Its conversation can go on all the same.
-    ;[this.#turn, this.#hasOwnEnd] = [new Turn('', contextId), true]
-    return hasSeenEnd
+    const isStored = task !== undefined && ['', contextId].includes(task.contextId)
+    ;[this.#turn, this.isOver, this.#hasOwnEnd] = [new Turn(isStored ? taskId : '', contextId), hasSeenEnd, !isStored]
+    // A conversation can go on without its last task, but only at the agent that has had it.
+    return isStored || (hasSeenEnd && isFromHere)
   }
 
-  /** Answers the question that the caller has seen, or follows up on a task whose end it has seen. @throws Error */
-  async reply(parts: readonly JsonObject[], { seen, isProgram }: Answering, wait: Wait): Promise<Report | undefined> {
+  /** Returns true if a message begins a new task in the same conversation, because the caller has seen the end of this one. */
+  isFollowedUp(answering: Answering): boolean {
+    return this.isOver && !isForOneQuestion(answering)
+  }
+
+  /** Answers the question that the caller has seen. @throws Error */
+  async reply(parts: readonly JsonObject[], answering: Answering, wait: Wait): Promise<Report | undefined> {
     const [before, kept] = [this.#turn, this.#memory.unseen.peek(this)]
-    const isExact = isProgram && seen !== undefined && seen !== SEEN_END
+    const [{ seen, isProgram }, isExact] = [answering, isForOneQuestion(answering)]
     // The caller has seen it at another watcher.
     if (seen !== undefined && kept !== undefined && !(kept instanceof Error) && seen === seenOf(kept.mark))
       this.#told(kept)
     if (isExact && this.hasRequest) return MOVED_ON
-    if (this.isOver && !isExact) return this.#send(parts, new Turn('', before.contextId), wait, before.taskId)
     if (this.isOver || this.#hasOwnEnd || this.#memory.unseen.peek(this))
       return this.wait(wait).then((report) => report && { ...report, remark: UNSEEN })
     if (this.hasRequest || !this.isNamed) throw new Refused(BUSY)
@@ -183,7 +187,7 @@ export class AgentTask {
     const shown = remembered ?? (seen === seenOf(report?.mark) ? report?.mark : undefined)
     before.forget()
     // Only an answer ends a question, so a stored task that still works is behind its stream.
-    const isBehind = report === undefined && shown?.state === 'input_required'
+    const isBehind = report === undefined && shown?.state === 'input_required' && !(task && hasAnswer(task))
     if (shown !== undefined && (task === undefined || isBehind || asksTheSame(shown, report?.mark))) {
       const turn = new Turn(before.taskId, before.contextId, report?.mark ?? shown)
       if (isProgram && task !== undefined) turn.keep(task)

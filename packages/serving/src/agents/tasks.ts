@@ -74,12 +74,12 @@ export class AgentTasks {
     const { caller, step, signal: left } = call
     const given = parseHandle(handle)
     if (handle !== undefined && given === undefined) throw new Refused(UNKNOWN_TASK)
-    const own = given?.own ?? this.#ids.newOwn()
-    let told: string | undefined
+    const answering = { seen: given?.seen, isProgram: step !== undefined }
+    let [own, told]: [string, string | undefined] = [given?.own ?? '', undefined]
     return following([left], async (ending) => {
       if (step !== 'follow') void pause(this.#clock, AGENT_TOOL.waitMs, ending.signal).then(() => ending.abort())
       const onUpdate = (task: AgentTask): void => {
-        if (task.isHeld && told === undefined && this.#ids.areLasting && (given === undefined || step === 'follow')) {
+        if (task.isHeld && told === undefined && this.#ids.areLasting && (own !== given?.own || step === 'follow')) {
           told = this.#ids.format(own, caller, task.name)
           if (!handle?.startsWith(told)) call.onId(told)
         }
@@ -90,22 +90,25 @@ export class AgentTasks {
       // Once the node has the id, it knows better whether the caller has left or a connection has broken.
       const isAbandoned = (): boolean => left.aborted && (told === undefined || left.reason === WITHDRAWN)
       try {
-        const task = given ? await this.#find(given, caller, describe, wait.signal) : this.#add(own, caller, describe())
-        const answering = { seen: given?.seen, isProgram: step !== undefined }
-        if (given !== undefined && !cancels && parts.length > 0) this.#limitRequests(caller)
-        const report = await (given === undefined
-          ? this.#begin(own, task, parts, wait, isAbandoned)
-          : cancels
-            ? task.cancel(wait)
-            : parts.length > 0
-              ? task.reply(parts, answering, wait)
-              : task.wait(wait))
+        let task = given && (await this.#find(given, caller, describe, wait.signal))
+        let report: Report | undefined
+        if (task === undefined || (!cancels && parts.length > 0 && task.isFollowedUp(answering))) {
+          const earlier = task?.name
+          own = this.#ids.newOwn()
+          task = this.#add(own, caller, describe(earlier?.pod))
+          report = await this.#begin(own, task, task.begin(parts, wait, earlier), isAbandoned)
+        } else if (cancels) report = await task.cancel(wait)
+        else if (parts.length === 0) report = await task.wait(wait)
+        else {
+          this.#limitRequests(caller)
+          report = await task.reply(parts, answering, wait)
+        }
         left.throwIfAborted()
         const name = this.#ids.areLasting || given?.seal !== undefined ? task.name : undefined
         const id = this.#ids.format(own, caller, name, report?.state === 'working' ? undefined : report && task.seen)
         return { report: report ?? WORKING, id, wantsCancel: cancels }
       } catch (error) {
-        throw (told ?? given?.seal) === undefined ? error : asAway(error, parts.length > 0)
+        throw (own === given?.own ? given.seal : told) === undefined ? error : asAway(error, parts.length > 0)
       } finally {
         ending.abort()
       }
@@ -126,8 +129,7 @@ export class AgentTasks {
   async #begin(
     own: string,
     task: AgentTask,
-    parts: readonly JsonObject[],
-    wait: Wait,
+    begun: Promise<Report | undefined>,
     isAbandoned: () => boolean,
   ): Promise<Report | undefined> {
     // Without the id, nobody could get the result.
@@ -136,7 +138,7 @@ export class AgentTasks {
       const canceled = task.cancel({ signal: AbortSignal.timeout(CANCEL_MS), onProgress: () => undefined })
       void Promise.allSettled([canceled]).then(() => task.close())
     }
-    const report = await task.begin(parts, wait).catch((error: unknown) => {
+    const report = await begun.catch((error: unknown) => {
       const failure = error instanceof Refused && task.isNamed ? error.failure : undefined
       if (failure?.code === 'agent_error') return undefined
       if (failure !== INSTANCE_GONE || !this.#ids.areLasting) abandon()

@@ -34,6 +34,13 @@ export const asksTheSame = (earlier: Mark | undefined, later: Mark | undefined):
   ((['', earlier.wordsHash].includes(later.wordsHash) && ['', earlier.madeHash].includes(later.madeHash)) ||
     (later.messageId !== '' && later.messageId === earlier.messageId))
 
+/** An agent shows its question until it has something new to say. Its history tells even a watcher that has restarted that it has the answer. */
+export const hasAnswer = ({ status: { state, message }, history }: Task): boolean =>
+  state.endsWith('_required') &&
+  message.id !== '' &&
+  history.at(-1)?.isOfUser === true &&
+  history.some(({ id, isOfUser }) => id === message.id && !isOfUser)
+
 export class Turn {
   /** Both are empty until the agent has named them. */
   taskId: string
@@ -88,6 +95,7 @@ export class Turn {
     this.taskId = update.kind === 'task' && !this.isTaken ? update.taskId || this.taskId : this.taskId || update.taskId
     if (update.kind === 'unknown') return void this.#say([update.part])
     if ('status' in update && this.isStale(update.status)) return undefined
+    if (update.kind === 'task' && hasAnswer(update)) return undefined
     this.isTaken = true
     if (update.kind === 'message') {
       this.#messages.push(update.message.parts)

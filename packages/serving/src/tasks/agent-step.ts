@@ -15,7 +15,7 @@ export const agentStep = async (
   { kind, after }: TaskStep,
   signal: AbortSignal,
 ): Promise<JsonObject> => {
-  const writer = kind === 'follow' ? new ChunkWriter(new ChunkFeed(after), write, signal) : undefined
+  const [writer, follows] = [new ChunkWriter(new ChunkFeed(after), write, signal), kind === 'follow']
   let progress = 0
   const { report, id, wantsCancel } = await agent.as(access).call(
     {
@@ -24,12 +24,13 @@ export const agentStep = async (
       step: kind,
       signal,
       onId: (task) => void write({ task }),
-      onProgress: (message) => void (writer && write({ progress: { progress: ++progress, message } })),
-      onUpdate: (task) => writer?.onUpdate(task),
+      onProgress: (message) => void (follows && write({ progress: { progress: ++progress, message } })),
+      onUpdate: (task) => void (follows && writer.onUpdate(task)),
     },
     traceIn(envelope.headers),
   )
-  if (report.state !== 'working') await writer?.end(madeIn(report))
+  // An agent that is quick, or does not stream, comes to its next question or its end within a step.
+  if (report.state !== 'working' && kind !== 'cancel') await writer.end(madeIn(report))
   return programResultOf(report, id, wantsCancel)
 }
 

@@ -13,6 +13,7 @@ import { decode, encode } from 'cborg'
 export interface TaskName {
   /** Empty if the agent has answered with a plain message. */
   readonly taskId: string
+  /** For the task of a tool, the time of its creation. Either tells it from a later task with the same id. */
   readonly contextId: string
   /** The host of the pod that has the task, behind a Service of Kubernetes. */
   readonly pod: string

@@ -1,4 +1,5 @@
 /** Runs a tool as a task of MCP 2025-11-25: for a program that holds it, and for any caller of a tool that runs in no other way. */
+
 import { EndpointFault, pause, reasonOf } from '@rollcall/client'
 import {
   changedMessage,
@@ -21,6 +22,7 @@ import {
 import { type AskOptions, type McpClient, Refused } from '@rollcall/upstream'
 import type { Admitted } from '../exchange.ts'
 import { AT_OTHER_INSTANCE, FORGOTTEN, mayBeAnothers } from './lost.ts'
+import type { TaskName } from './task-ids.ts'
 
 /** How long the server is asked to keep a task. It may choose another time. */
 const KEEP_MS = 86_400_000
@@ -45,14 +47,17 @@ export class ToolTask {
 
   /** Returns the response that a plain call would have. @throws Error */
   async run(): Promise<McpMessage> {
-    const [response, taskId] = await this.#begin()
-    if (taskId === undefined) return response
-    return this.#outcome(taskId, await this.#read('tasks/get', taskId)).catch((error: unknown) => {
+    const [response, name] = await this.#begin()
+    if (name === undefined) return response
+    const { taskId } = name
+    try {
+      return await this.#outcome(taskId, await this.#read('tasks/get', taskId))
+    } catch (error) {
       const options = { ...this.#options, signal: AbortSignal.timeout(CANCEL_MS) }
       // Nobody has an id with which to get the result.
       void Promise.allSettled([this.#client.ask(mcpRequest('tasks/cancel', { taskId }), options)])
       throw error
-    })
+    }
   }
 
   /** Returns a response whose result has the id and the state of the task. @throws Error */
@@ -63,8 +68,7 @@ export class ToolTask {
     if (kind === 'answer') throw new Refused(NO_ANSWERS)
     if (kind === 'start') {
       if (support !== 'required' && support !== 'optional') throw new Refused(NO_TASK)
-      const [response, taskId] = await this.#begin()
-      const name = taskId === undefined ? undefined : { taskId, contextId: '', pod: '' }
+      const [response, name] = await this.#begin()
       const begun = taskIds.format(taskIds.newOwn(), owner, name)
       return name ? withState(EMPTY, begun, 'working') : withState(response, begun)
     }
@@ -73,19 +77,22 @@ export class ToolTask {
     if (name === undefined) throw new Refused(UNKNOWN_TASK)
     const { taskId, isFromHere } = name
     const task = mayBeAnothers(name) ? undefined : await this.#read('tasks/get', taskId)
-    if (task === undefined) throw new Refused(isFromHere ? FORGOTTEN : AT_OTHER_INSTANCE)
+    // A server that counts its tasks gives the same id to another caller after its restart.
+    if (task === undefined || String(task.createdAt) !== name.contextId)
+      throw new Refused(isFromHere ? FORGOTTEN : AT_OTHER_INSTANCE)
     const canceled = kind === 'cancel' ? await this.#read('tasks/cancel', taskId) : undefined
     if (canceled?.status === 'cancelled') return withState(EMPTY, id, 'canceled')
+    if (kind === 'cancel' && (canceled ?? task).status === 'working') return withState(EMPTY, id, 'working')
     const response = await this.#outcome(taskId, task)
     return withState(response, id, response === CANCELED ? 'canceled' : undefined)
   }
 
   /** A server may also answer at once. */
-  async #begin(): Promise<readonly [response: McpMessage, taskId: string | undefined]> {
+  async #begin(): Promise<readonly [response: McpMessage, name: TaskName | undefined]> {
     const message = changedMessage(this.#message, ['params', 'task'], JSON.stringify({ ttl: KEEP_MS }))
     const response = await this.#client.ask(message, this.#options)
-    const { taskId } = objectAt(response.value, 'result', 'task')
-    return [response, typeof taskId === 'string' ? taskId : undefined]
+    const { taskId, createdAt } = objectAt(response.value, 'result', 'task')
+    return [response, typeof taskId === 'string' ? { taskId, contextId: String(createdAt), pod: '' } : undefined]
   }
 
   /** Asks for the state only to tell the statuses. The result comes by itself, and so do the questions of the server. */

@@ -15,6 +15,9 @@ from .values import Callability, End, FoundTool, JsonObject, Progress, Question,
 #: Arguments by name, or an object as a JSON text.
 type Arguments = Mapping[str, Any] | str
 
+#: For how long a start waits for room.
+START_SECONDS = 15.0
+
 
 class Calls:
     def __init__(self, transport: Transport, task_patience: float) -> None:
@@ -46,7 +49,16 @@ class Calls:
         return result
 
     async def start_task(self, target: str, input: TaskInput) -> HeldTask:
-        return self.task(target, await self._transport.step("/v1/tasks", body_of(arguments_of(input), id=target)))
+        body = body_of(arguments_of(input), id=target)
+        patience = Patience(self._transport.io, START_SECONDS)
+        while True:
+            try:
+                return self.task(target, await self._transport.step("/v1/tasks", body))
+            except RollcallError as error:
+                # A program may start more tasks at once than a watcher takes calls.
+                if (error.code, error.ran) != ("rate_limited", "no"):
+                    raise
+                await patience.outlast(error)
 
     def task(self, target: str, begun: JsonObject | str) -> HeldTask:
         return HeldTask(self._transport, self._task_patience, target, begun)
@@ -97,10 +109,8 @@ class Calls:
                         yield Progress(statuses, message=event.text)
                     elif isinstance(event, Question | End):
                         last = event
-        except RollcallError as error:
-            # Whatever became of the request that followed the task, the call has begun.
-            error.ran = "maybe"
-            error.details.setdefault("task", task.id)
+        except RollcallError:
+            # It has the id of the task.
             raise
         except BaseException:
             await self._transport.io.shield(task.abandon())
@@ -111,7 +121,7 @@ class Calls:
 def _task_in(result: ToolResult) -> JsonObject | None:
     """Returns the state of the task in the result of a call, in the form of the routes for tasks."""
     match object_in(result.raw.get("_meta")).get("rollcall/task"):
-        case {"task": str(task), "state": str(state)}:
+        case {"task": str(task), "state": str(state)} if task.startswith("task_"):
             kind = "working" if state == "working" else "question" if state.endswith("_required") else "end"
             # The last part tells a model what to do next.
             own = {**result.raw, "content": result.content[:-1]}

@@ -2,6 +2,7 @@
 
 import json
 import re
+from collections import deque
 from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing, suppress
 from typing import Any
@@ -57,19 +58,30 @@ class HeldTask:
         self._transport = transport
         self._patience = patience
         self._cursor = ""
+        #: The chunks that have come with the answer to a step.
+        self._unread: deque[JsonObject] = deque()
         #: Answers and cancellations so far.
         self._steps = 0
         #: The question or the end, until a loop over the events has got it. The end stays.
         self._stop: Question | End | None = None
         if not isinstance(begun, str):
-            self._take(begun)
+            self._step(begun)
 
     async def events(self) -> AsyncGenerator[TaskEvent]:
         while True:
-            while self._stop is None:
-                async with aclosing(self._follow()) as events:
-                    async for event in events:
-                        yield event
+            while self._unread:
+                if chunk := self._event_in(self._unread.popleft()):
+                    yield chunk
+            try:
+                while self._stop is None:
+                    async with aclosing(self._follow()) as events:
+                        async for event in events:
+                            yield event
+            except RollcallError as error:
+                # The task has begun, whatever has become of the request that followed it.
+                error.ran = "maybe"
+                error.details.setdefault("task", self.id)
+                raise
             stop = self._stop
             steps = self._steps
             # The task may go on without an answer, as after an authorization.
@@ -97,7 +109,7 @@ class HeldTask:
     async def answer(self, input: TaskInput) -> bool:
         patience = Patience(self._transport.io, self._patience)
         was_over = self._has_ended()
-        body = body_of(arguments_of(input), id=self.target, task=self.id)
+        body = body_of(arguments_of(input), id=self.target, task=self.id, after="" if was_over else self._cursor)
         # The watcher gives such an answer only to the question in the id.
         is_repeatable = ID_WITH_QUESTION.fullmatch(self.id) is not None
         may_be_sent = False
@@ -136,7 +148,7 @@ class HeldTask:
                 await patience.outlast(error)
 
     async def _follow(self) -> AsyncGenerator[TaskEvent]:
-        """Returns once the task has a question or has ended. Skips the events of later releases."""
+        """Returns once the task has a question or has ended."""
 
         def path() -> str:
             return "/v1/tasks/events?" + urlencode({"id": self.target, "task": self.id, "after": self._cursor})
@@ -147,23 +159,30 @@ class HeldTask:
                 # `cancel` has brought the end meanwhile.
                 if self._has_ended():
                     return
-                self._cursor = line.get("cursor", self._cursor)
-                match line:
-                    case {"state": _}:
-                        self._take(line)
-                    case {"type": "chunk"}:
-                        content = parts_in(line.get("content"))
-                        yield Chunk("".join(texts_of(content)), content, line.get("artifact", 0))
-                    case {"type": "reset"}:
-                        yield Reset()
-                    case {"type": "status", "text": str(text)}:
-                        yield Status(text)
+                if "state" in line:
+                    self._take(line)
+                elif event := self._event_in(line):
+                    yield event
+
+    def _event_in(self, line: JsonObject) -> Chunk | Reset | Status | None:
+        """Skips the events of later releases."""
+        self._cursor = line.get("cursor", self._cursor)
+        match line:
+            case {"type": "chunk"}:
+                content = parts_in(line.get("content"))
+                return Chunk("".join(texts_of(content)), content, line.get("artifact", 0))
+            case {"type": "reset"}:
+                return Reset()
+            case {"type": "status", "text": str(text)}:
+                return Status(text)
+        return None
 
     def _has_ended(self) -> bool:
         return isinstance(self._stop, End)
 
     def _step(self, line: JsonObject) -> None:
         self._steps += 1
+        self._unread = deque(parts_in(line.get("events")))
         self._take(line)
 
     def _take(self, line: JsonObject) -> None:

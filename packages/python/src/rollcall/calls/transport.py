@@ -33,8 +33,8 @@ ATTEMPT_SECONDS = 5.0
 STREAM_SILENCE_SECONDS = 30.0
 #: A node waits for a tunnel, for guards, and then 45 s for an agent.
 STEP_SILENCE_SECONDS = 90.0
-#: Twice the largest result.
-LINE_BYTES_MAX = 16 * 1024 * 1024
+#: The answer to a step has a result of up to 8 MiB, and its chunks.
+LINE_BYTES_MAX = 32 * 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
