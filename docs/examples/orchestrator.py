@@ -9,8 +9,10 @@ import rollcall
 async def main() -> None:
     nodes = os.environ["ROLLCALL_REGISTRY_URL"]  # one URL, or several with commas
     async with rollcall.AsyncClient(nodes, token=os.environ["ROLLCALL_TOKEN"]) as rc:
-        tool = (await rc.find_tools("look up an invoice"))[0]
-        invoice = await rc.call(tool.id, {"id": 7})
+        tools = await rc.find_tools("look up an invoice")
+        if not tools or tools[0].weak:
+            raise SystemExit("no tool looks up invoices")
+        invoice = await rc.call(tools[0].id, {"id": 7})
 
         task = await rc.start_task("payments/researcher", f"Write a report on {invoice.text}")
         async for event in task.events():

@@ -7,7 +7,7 @@ const { ROLLCALL_REGISTRY_URL: nodes = '', ROLLCALL_TOKEN: token = '' } = proces
 const rc = new RollcallClient({ registries: [nodes], token })
 
 const [tool] = await rc.findTools('look up an invoice')
-if (tool === undefined) throw new Error('no tool looks up invoices')
+if (tool === undefined || tool.weak) throw new Error('no tool looks up invoices')
 const invoice = await rc.call(tool.id, { id: 7 })
 
 const task = await rc.startTask('payments/researcher', `Write a report on ${invoice.text}`)

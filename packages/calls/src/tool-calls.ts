@@ -22,7 +22,7 @@ import { linkAtPeers, tellHolder } from './peers.ts'
 import { linkKey } from './resource-links.ts'
 import { inOrderFor, instancesOf, withSince } from './route-call.ts'
 import type { OnFrame } from './sending/frames.ts'
-import { parseToolId, providersOf, toolsOf, withSkill } from './tool-id.ts'
+import { lackOfTool, parseToolId, providersOf, toolsOf, withSkill } from './tool-id.ts'
 import type { Caller, ToolCall, ToolResult } from './tools.ts'
 
 const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
@@ -39,7 +39,8 @@ export class ToolCalls {
   async call(call: ToolCall): Promise<Attempt<ToolResult>> {
     const { registry } = this.#host
     const id = call.task === undefined ? call.id : withSkill(registry, call)
-    const named = parseToolId(registry, id)
+    const parsed = parseToolId(registry, id)
+    const named = parsed.ok ? parsed : (lackOfTool(registry, call) ?? parsed)
     if (!named.ok) return beforeSending(concealed(registry, call, named, this.#refuse(call, named)))
     const { service, name } = named.value
     const result = await this.#send(call, service, toolRequest(name, call.arguments, call.trace))

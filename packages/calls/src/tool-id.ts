@@ -3,6 +3,7 @@
 import { decide, isShown, type NamedTool, splitToolId, toolOrUse, unlessRebound, type Viewer } from '@rollcall/access'
 import type { Principal } from '@rollcall/core'
 import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
+import type { Failure } from '@rollcall/protocol'
 import {
   AGENT_TOOL,
   fail,
@@ -110,4 +111,19 @@ export const withSkill = (registry: Registry, { id, caller }: { readonly id: str
   if (!found.ok) return id.includes(':') ? id : `${id}:${AGENT_TOOL.onlyName}`
   const skill = skillOf(registry, found.value, caller)
   return skill === undefined ? id : `${id}:${skill}`
+}
+
+/** Returns the failure for an id that names a service, where a tool was needed. */
+export const lackOfTool = (
+  registry: Registry,
+  { id, caller }: { readonly id: string } & Viewer,
+): Failure | undefined => {
+  const found = registry.catalog.find(id)
+  if (!found.ok) return undefined
+  const [title, skill] = [titleOf(found.value), skillOf(registry, found.value, caller)]
+  const advice =
+    skill === undefined
+      ? `${title} is no callable agent, so name one of its tools`
+      : `${title} is an agent, so start a task, or name a skill such as ${skill}`
+  return fail('validation_failed', `invalid id ${quoteText(id)}: expected SERVICE:TOOL; ${advice}`)
 }

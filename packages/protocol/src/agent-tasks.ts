@@ -42,7 +42,7 @@ export const taskIn = (result: JsonObject): { readonly task: string; readonly st
  * The last digits of the instance's id, so that any node finds it, and the watcher's part. Once the agent has named the task, a seal
  * follows, with which a watcher that has restarted finds it again, and then a mark of what the caller has seen. It is all one word.
  */
-const HANDLE = /^task_([0-9a-f]{12})([0-9a-f]{20})(?:_([1-9A-HJ-NP-Za-km-z]{1,1900})(?:_([0-9a-z]{1,16}))?)?$/
+const HANDLE = /^task_([0-9a-f]{12})([0-9a-f]{20})(?:_([1-9A-HJ-NP-Za-km-z]{1,1900})(?:_([0-9a-f]{10}|end))?)?$/
 export const HANDLE_CHARS_MAX = 2_000
 
 /** As `seen`, this says that the caller has seen the end of the task. */
@@ -97,7 +97,7 @@ export const TASK_AWAY: NotRun = notRun(
 /** The same for the handle of another caller, so that nobody learns whether a task exists. */
 export const UNKNOWN_TASK: CallFailure = notRun(
   'task_lost',
-  'no task of yours has this handle: it is mistyped, or the task was lost in a restart. Nothing was sent',
+  'no task of yours has this id: it is mistyped or cut, or another token has started the task. Nothing was sent',
 )
 
 /** What an agent that lists itself signs with its key, to say that this instance is the same agent. */

@@ -123,7 +123,6 @@ const holdAcross = async ({ name, url }, program, restart, { say }) => {
     directly(client, 'slow'),
     question && directly(client, 'ask').then(({ task }) => directly(client, 'yes', task)),
   ])
-  say(`${name}: holds its tasks`)
   await restart()
   if (question) await tasks[1].answer('yes')
   let same = 0

@@ -38,7 +38,7 @@ const { connect, createServer } = require('node:net')
 const { execSync, spawn } = require('node:child_process')
 execSync('ip link set lo up')
 createServer((outer) => require('node:stream').pipeline(outer, connect(port, '127.0.0.1'), outer, () => {})).listen(file)
-spawn(program, [script, port])`
+spawn(program, [script, port], { stdio: 'ignore' })`
 
 export const startFramework = async (name, folder) => {
   const { file, environment, path = '' } = FRAMEWORKS[name]

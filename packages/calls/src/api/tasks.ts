@@ -1,7 +1,7 @@
 /** The routes with which a program holds a task (R14b). Each step is a call of a tool, so the same rules apply. */
 import { scopeRefusal } from '@rollcall/access'
-import { AnyObject } from '@rollcall/answers'
-import { field, inBody, inQuery, invalidField, jsonAnswer } from '@rollcall/http'
+import { AnyObject, Ran } from '@rollcall/answers'
+import { type Field, field, inBody, inQuery, invalidField, jsonAnswer } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   CALL_LIMITS,
@@ -10,7 +10,6 @@ import {
   isOpenTask,
   type Json,
   objectAt,
-  ok,
   parseHandle,
   parseJsonObject,
   type Result,
@@ -30,16 +29,31 @@ import { LINES, leaving, lineAnswer } from './line-answer.ts'
 const CURSOR_CHARS_MAX = 200
 const LINE_FEED = Buffer.from('\n')
 
-const ID = field.text(ID_CHARS_MAX, {
-  description: 'An agent, such as payments/researcher, or the id of an MCP tool that runs as a task.',
+const required = (
+  charsMax: number,
+  description: string,
+  isValid: (text: string) => boolean,
+  expected: string,
+): Field<string> => ({
+  schema: Type.String({ description }),
+  read: (value, name) => {
+    const text = field.text(charsMax).read(value, name)
+    return !text.ok || isValid(text.value) ? text : invalidField(name, expected)
+  },
 })
-const TASK = field.convert(
-  field.text(HANDLE_CHARS_MAX, {
-    description: 'The id of the task. It works at every node, for the caller who got it.',
-  }),
-  (id) => (parseHandle(id) ? ok(id) : invalidField('task', 'the id of a task, which begins with task_')),
-)
 
+const ID = required(
+  ID_CHARS_MAX,
+  'An agent, such as payments/researcher, or the id of an MCP tool that runs as a task.',
+  (id) => id !== '',
+  'an agent, such as payments/researcher',
+)
+const TASK = required(
+  HANDLE_CHARS_MAX,
+  'The id of the task. It works at every node, for the caller who got it.',
+  (id) => parseHandle(id) !== undefined,
+  'the id of a task, which begins with task_',
+)
 const AFTER = field.text(CURSOR_CHARS_MAX, {
   description: 'The cursor of the last event. Without it, all chunks come.',
 })
@@ -88,6 +102,7 @@ const EventSchema = Type.Union([
   }),
   Type.Object({ type: Type.Literal('status'), text: Type.String() }),
   StateSchema,
+  Type.Object({ error: Type.String(), message: Type.String(), ran: Type.Optional(Ran) }),
 ])
 
 const RULES = { access: 'everyone', admitsCallers: true, cost: 'read', served: 'forwarded', needsReady: true } as const
@@ -132,7 +147,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
         ...DOCS,
         summary: 'Start a task, at most once',
         description:
-          'The arguments of an agent are message, data or both. Answers as soon as the agent has named the task, or has answered without one. An error says in ran whether the task may have begun.',
+          'Requires a token with the scope call, as do the other steps. The arguments of an agent are message, data or both. Answers as soon as the agent has named the task, or has answered without one. An error says in ran whether the task may have begun.',
       },
       handler: (call) =>
         take(call, call.body.id, { kind: 'start' }, writtenArguments(call.request, call.body.arguments)),

@@ -55,6 +55,9 @@ export const toolRoutes = (tools: Tools): readonly Route[] => [
     },
     handler: (call) => {
       const { q, limit, offset, callable, service } = call.query
+      // Where everybody may read, a mistyped token would otherwise look as if there were no tools.
+      const { rejection } = call.request.principal
+      if (callable && rejection !== undefined) return rejection
       return tools.find({ query: q, limit, offset, onlyCallable: callable, service }, readerOf(call))
     },
   }),

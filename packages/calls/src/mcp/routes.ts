@@ -10,6 +10,8 @@ import { type Call, type Route, route } from '@rollcall/module'
 import {
   asOneLine,
   carriedRequestHeaders,
+  errorTo,
+  type Failure,
   fail,
   isJsonObject,
   isRequest,
@@ -21,6 +23,7 @@ import {
   ok,
   parseCallJson,
   type Result,
+  RPC_CODE,
   SELECTION_LIMITS,
   type Selection,
   traceIn,
@@ -33,7 +36,8 @@ import type { Watches } from '../watches.ts'
 import { streamListChanges } from './list-changes.ts'
 import { writeAnswer } from './write-answer.ts'
 
-type Query = { readonly tools: Selection | undefined }
+/** `problem` says why the selection is invalid. */
+type Query = { readonly tools: Selection | undefined; readonly problem?: Failure }
 type RouteCall = Call<undefined, Query, string>
 type Mcp = typeof import('./server.ts')
 
@@ -97,7 +101,7 @@ const selectionInQuery: Input<Query> = {
     const { tools: given } = queryOf(request)
     if (given === undefined) return ok({ tools: undefined })
     const selection = selectionIn([given].flat().join())
-    return selection.ok ? ok({ tools: selection.value }) : selection
+    return selection.ok ? ok({ tools: selection.value }) : ok({ tools: [], problem: selection })
   },
 }
 
@@ -157,7 +161,8 @@ export const mcpRoutes = (tools: Tools, watches: Watches): readonly Route[] => {
         responses: { 200: Type.String() },
       },
       handler: (call) => {
-        const { request, reply } = call
+        const { request, reply, query } = call
+        if (query.problem !== undefined) return query.problem
         if (!hasSelection(call)) {
           reply.header('allow', 'POST')
           return fail(
@@ -189,6 +194,10 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools, watches: Watches)
   // Only this status makes a client log in, or renew its token.
   if (isCall(value) && caller.id === ANONYMOUS.id && context.login?.hasIssuer())
     return scopeDenial(caller, 'call', 'every call of a tool needs one')
+  const { problem } = call.query
+  // Clients show only an error of JSON-RPC to their users.
+  if (problem !== undefined)
+    return jsonAnswer(reply.code(400), errorTo(value && mcpMessageOf(value), RPC_CODE.invalidParams, problem.message))
   const denial = call.query.tools && scopeRefusal(caller)
   if (denial !== undefined) return denial
   const selected = selectedFor(tools, call)

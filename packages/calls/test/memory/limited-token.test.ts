@@ -24,6 +24,10 @@ test('P14: a limited token reads its own calls, and not those that its team has 
   )
 })
 
+test('a mistyped token is told so when it asks for the tools that it can call', async () => {
+  assert.equal((await accountAt(a.url, 'mistyped').ask('GET', '/v1/tools?callable=true')).error, 'unauthenticated')
+})
+
 test('P14: a limited token does not learn who has changed the services of its team', async () => {
   const seesActors = async (reader) => (await reader.ask('GET', '/v1/audit/log')).changes.some(({ actor }) => actor)
   assert.deepEqual([await seesActors(member), await seesActors(agent)], [true, false])

@@ -102,7 +102,11 @@ const atTasks = async (url, token) => {
   })
   const followed = { text: await events.text(), isNamed: true }
   assert.equal(followed.text.includes('Formal or informal?'), token === member, followed.text)
-  const answers = [await post('/answer', { task, arguments: { message: 'really?' } }), await post('/cancel', { task })]
+  const asked = JSON.parse(followed.text.trim().split('\n').at(-1)).task ?? task
+  const answers = [
+    await post('/answer', { task: asked, arguments: { message: 'really?' } }),
+    await post('/cancel', { task }),
+  ]
   assert.deepEqual(
     answers.map(({ text }) => 'error' in JSON.parse(text)),
     [token !== member, token !== member],

@@ -26,7 +26,10 @@ const ledger = await offer('ledger')
 
 test('a program finds a tool and calls it, with all digits, and an error of the tool is an error', async () => {
   const [tool] = await client.findTools('balance of an account')
-  assert.equal(tool.id, 'payments/ledger:get_balance')
+  assert.deepEqual([tool.id, tool.weak], ['payments/ledger:get_balance', false])
+  assert.ok(
+    (await client.findTools('account for the weather of tomorrow on a distant planet')).every(({ weak }) => weak),
+  )
   assert.equal((await client.describeTool(tool.id)).tool.name, 'get_balance')
   ledger.answer = () => ({ content: [{ type: 'text', text: '{"cents":12}' }] })
   const result = await client.call(tool.id, '{"id":9007199254740993}')

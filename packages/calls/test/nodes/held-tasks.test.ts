@@ -115,7 +115,9 @@ test('R14: the answer of a model arrives although the watcher has restarted sinc
 test('R14b: an answer that is repeated reaches neither the running task nor its next question', async () => {
   const { author, restart } = await offer('twice', { agent: await startAgent() })
   const task = await client.startTask('payments/twice', 'first?')
+  const early = client.task(task.target, task.id)
   await readerOf(task).stop()
+  assert.deepEqual([await early.answer('blind'), await early.answer('blind')], [false, false])
   const stale = () => client.task('payments/twice', idAtFirst).answer('second?')
   const idAtFirst = task.id
   await task.answer('second?')
@@ -203,11 +205,11 @@ test('R14: the id of a task is of no use to another caller, at another service, 
   await refused(stranger, 'payments/sealed', task.id)
   await refused(client, 'payments/neighbour', task.id)
   for (let at = 'task_'.length + 12; at < task.id.length; at++) {
-    // The watcher knows the task of its own caller without the seal, until it restarts.
-    if (at === 'task_'.length + 32) await restart()
+    await assert.rejects(client.task('payments/sealed', task.id.slice(0, at === 37 ? 40 : at)).cancel(), { ran: 'no' })
     const changed = task.id.slice(0, at) + (task.id[at] === '2' ? '3' : '2') + task.id.slice(at + 1)
     await assert.rejects(client.task('payments/sealed', changed).cancel(), { ran: 'no' })
   }
+  await restart()
   await refused(stranger, 'payments/sealed', task.id)
   assert.deepEqual([author.ran.length, author.canceled], [1, []])
   assert.equal(await task.cancel(), 'canceled')
@@ -262,6 +264,8 @@ test('a call of a skill returns the content of the agent alone, and leaving it c
 
 test('a program is told if it names no agent, and an edge node passes each step on', async () => {
   await assert.rejects(client.startTask('payments/nobody', 'hi'), { code: 'service_not_found', ran: 'no' })
+  await assert.rejects(client.startTask('', 'hi'), { message: /^invalid id: expected an agent/ })
+  await assert.rejects(client.call('payments/plain'), { message: /is an agent, so start a task/ })
   await assert.rejects(client.task('payments/plain', 'mine').result(), {
     message: /invalid task: expected the id of a task/,
   })

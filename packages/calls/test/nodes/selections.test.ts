@@ -93,7 +93,10 @@ test('R17: a selection that is invalid, matches nothing or matches too much gets
     return error.message ?? message
   }
   assert.match(await errorOf(''), /the selection is empty/)
-  assert.match(await errorOf('ledger'), /invalid selection "ledger": expected TEAM\/NAME/)
+  assert.match(
+    (await editorOf('ledger').catch((error) => error)).message,
+    /"code":-32602.*invalid selection .*expected TEAM\/NAME/,
+  )
   assert.match(await errorOf('payments/ledger:list_*'), /payments\/ledger:list_\* matches no tool that you may use/)
   assert.match(await errorOf('payments/large'), /matches 201 tools, and the limit is 200/)
   assert.match(await errorOf('payments/ledger', await cluster.mint('--scope search')), /scope call/)

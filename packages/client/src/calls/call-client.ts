@@ -43,7 +43,11 @@ export interface CallClientOptions {
   readonly random?: Random
 }
 
-export type FoundTool = Required<Received<typeof FoundToolsSchema>>['tools'][number] & { readonly id: string }
+export type FoundTool = Required<Received<typeof FoundToolsSchema>>['tools'][number] & {
+  readonly id: string
+  /** No tool fits well, so this may be the wrong one. */
+  readonly weak: boolean
+}
 
 export interface FindToolsOptions extends TaskOptions {
   /** Default 5, and at most 50. */
@@ -92,7 +96,8 @@ export class CallClient {
   async findTools(query: string, options: FindToolsOptions = {}): Promise<readonly FoundTool[]> {
     const { limit = '', service = '', callable = true, signal } = options
     const asked = new URLSearchParams({ q: query, limit: String(limit), service, callable: String(callable) })
-    return (await this.#get(`/v1/tools?${asked}`, signal)).tools as readonly FoundTool[]
+    const { tools, weak } = await this.#get(`/v1/tools?${asked}`, signal)
+    return (tools as readonly FoundTool[]).map((tool) => ({ ...tool, weak: weak === true }))
   }
 
   /** Returns the definition of a tool in the member `tool`, as MCP has it, and whether the caller can call it now. */
@@ -143,8 +148,13 @@ export class CallClient {
       try {
         return new Task(this.#tasks, target, await this.#tasks.transport.send(request))
       } catch (error) {
-        // A program may start more tasks at once than a watcher takes calls.
-        if (!(error instanceof RollcallError) || error.code !== 'rate_limited' || error.ran !== 'no') throw error
+        // A program may start more tasks at once than a node or a watcher takes calls.
+        if (
+          !(error instanceof RollcallError) ||
+          !['rate_limited', 'overloaded'].includes(error.code) ||
+          error.ran !== 'no'
+        )
+          throw error
         await patience.outlast(error, signal)
       }
     }

@@ -62,8 +62,8 @@ export class Task {
   constructor(io: TaskIo, target: string, begun: Line | string) {
     this.#io = io
     this.target = target
-    this.#id = typeof begun === 'string' ? begun : ''
-    if (typeof begun !== 'string') this.#step(begun)
+    this.#id = String(begun)
+    if (typeof begun === 'object') this.#step(begun)
   }
 
   /** With `target`, this resumes the task in any process of the same caller. Save the newest, which says what you have seen. */
@@ -108,6 +108,8 @@ export class Task {
    * Returns false if nothing was sent because the task had gone on; `events` then tells how.
    */
   async answer(input: TaskInput, { signal }: TaskOptions = {}): Promise<boolean> {
+    // The id is already that of a question which the program has not seen.
+    if (this.#stop?.type === 'question') return false
     const [patience, wasOver] = [this.#io.newPatience(), this.#stop?.type === 'end']
     const body = bodyOf(this.target, input, this.#id, wasOver ? '' : this.#cursor)
     // The watcher gives such an answer only to the question in the id.

@@ -31,11 +31,11 @@ export interface Report {
   readonly earlier?: string
 }
 
-/** In an id, this says which question the caller has seen. A stream and a stored task give the same for one question. */
+/** In an id, this says which question the caller has seen. A stream and a stored task give the same for one question, except for its time. */
 export const seenOf = (mark: Mark | undefined): string | undefined =>
   mark &&
   createHash('sha256')
-    .update(mark.state + (mark.messageId || mark.timestamp + mark.wordsHash + mark.madeHash))
+    .update(mark.state + (mark.messageId || mark.wordsHash + mark.madeHash || mark.timestamp))
     .digest('hex')
     .slice(0, 10)
 

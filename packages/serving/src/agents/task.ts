@@ -4,6 +4,7 @@
  */
 
 import { EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
+import type { TaskState } from '@rollcall/protocol'
 import {
   GONE_BEFORE,
   INSTANCE_GONE,
@@ -48,6 +49,8 @@ export interface Wait {
 export interface Answering {
   /** From the id: what the caller has seen. */
   readonly seen: string | undefined
+  /** Only such an id can say that. */
+  readonly isSealed: boolean
   /** A program may repeat an answer, so that is only for the question in its id. And its result has the artifacts of all turns. */
   readonly isProgram: boolean
 }
@@ -85,8 +88,8 @@ const SILENT: Report = {
 const MOVED_ON: Report = { state: 'working', content: [], remark: UNSEEN }
 const LEFT_OPEN = 'The agent has not ended its answer, which may therefore be incomplete.'
 
-const isForOneQuestion = ({ seen, isProgram }: Answering): boolean =>
-  isProgram && seen !== undefined && seen !== SEEN_END
+const isForOneQuestion = ({ seen, isProgram, isSealed }: Answering): boolean =>
+  isProgram && isSealed && seen !== SEEN_END
 
 export class AgentTask {
   /** Its end has been told to the caller. */
@@ -285,6 +288,7 @@ export class AgentTask {
     const said = { parts, taskId, contextId, referenceTaskIds: earlier === '' ? [] : [earlier] }
     const follow = async (): Promise<void> => {
       for await (const update of (await this.#init.connect()).send(said, request.isStream, signal)) {
+        if (turn.hasEarlier && update.kind === 'status') await this.#rereadEarlier(turn, update.status.state, signal)
         if (!signal.aborted) this.#take(update)
         if (signal.aborted) return
       }
@@ -302,6 +306,13 @@ export class AgentTask {
         this.#rest()
       })
     return this.wait(wait)
+  }
+
+  /** No stream says that an artifact is gone, as the one in which LangGraph has asked its question. */
+  async #rereadEarlier(turn: Turn, state: TaskState, signal: AbortSignal): Promise<void> {
+    if (state === 'working') return
+    const [read] = await Promise.allSettled([this.#read(signal)])
+    if ('value' in read && read.value.status.state === state) turn.keep(read.value)
   }
 
   /** "On it" is no answer if the task has failed afterwards. But some agents answer with a message, and never end their task. */

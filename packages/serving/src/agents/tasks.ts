@@ -74,7 +74,7 @@ export class AgentTasks {
     const { caller, step, signal: left } = call
     const given = parseHandle(handle)
     if (handle !== undefined && given === undefined) throw new Refused(UNKNOWN_TASK)
-    const answering = { seen: given?.seen, isProgram: step !== undefined }
+    const answering = { seen: given?.seen, isSealed: given?.seal !== undefined, isProgram: step !== undefined }
     let [own, told]: [string, string | undefined] = [given?.own ?? '', undefined]
     return following([left], async (ending) => {
       if (step !== 'follow') void pause(this.#clock, AGENT_TOOL.waitMs, ending.signal).then(() => ending.abort())
@@ -151,9 +151,10 @@ export class AgentTasks {
   /** @throws Error */
   async #find(handle: Handle, caller: string, describe: DescribeAgent, signal: AbortSignal): Promise<AgentTask> {
     const { own, seen } = handle
-    const held = this.#entries.get(own)
-    if (held?.caller === caller) return this.#note(own, caller, held.task)
-    const name = this.#ids.open(handle, caller)
+    const [held, name] = [this.#entries.get(own), this.#ids.open(handle, caller)]
+    // An id that a program has cut must fail now, and not only after the next restart.
+    if (held?.caller === caller && (name !== undefined || handle.seal === undefined))
+      return this.#note(own, caller, held.task)
     if (name === undefined) throw new Refused(UNKNOWN_TASK)
     if (mayBeAnothers(name)) throw new Refused(AT_OTHER_INSTANCE)
     const task = new AgentTask(describe(name.pod), this.#memory)

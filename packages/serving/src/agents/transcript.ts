@@ -81,6 +81,15 @@ export class Transcript {
     }
   }
 
+  /** Leaves only the artifacts that a stream has brought or changed. */
+  dropStored(): void {
+    for (const [key, parts] of this.#artifacts) {
+      if (this.#streamed.has(key)) continue
+      this.#artifacts.delete(key)
+      this.chars -= charsOf(parts)
+    }
+  }
+
   say(message: readonly Part[]): void {
     const parts = withoutAsides(message)
     this.#lastTrace = message.findLast(({ aside }) => aside === 'trace') ?? this.#lastTrace

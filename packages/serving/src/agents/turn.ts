@@ -49,6 +49,8 @@ export class Turn {
   isTaken = false
   /** The agent has told the state of a task, so a plain message need not be its last word. */
   hasStatus = false
+  /** It has artifacts of earlier turns. */
+  hasEarlier = false
   /** The latest words of the agent about its work. */
   progress = ''
   /** The question that this turn answers. An agent goes on showing it until it has something new to say. */
@@ -74,8 +76,10 @@ export class Turn {
     return this.#transcript.made
   }
 
-  /** Makes the artifacts of the earlier turns part of this one. */
+  /** Makes the artifacts of the earlier turns part of this one, in place of those from an earlier reading. */
   keep({ artifacts }: Task): void {
+    this.hasEarlier ||= artifacts.length > 0
+    this.#transcript.dropStored()
     this.#transcript.restore(artifacts)
   }
 

@@ -1,10 +1,10 @@
 /** Runs a tool as a task of MCP 2025-11-25: for a program that holds it, and for any caller of a tool that runs in no other way. */
 
 import { EndpointFault, pause, reasonOf } from '@rollcall/client'
+import type { NotRun } from '@rollcall/protocol'
 import {
   changedMessage,
   errorIn,
-  type Json,
   type JsonObject,
   type McpMessage,
   mayHaveRun,
@@ -28,7 +28,10 @@ import type { TaskName } from './task-ids.ts'
 const KEEP_MS = 86_400_000
 const POLL_MS = { first: 50, max: 1_000 }
 const CANCEL_MS = 10_000
-const NO_TASK = notRun('validation_failed', 'this tool does not run as a task, so it was not started; call it instead')
+export const NO_TASK: NotRun = notRun(
+  'validation_failed',
+  'this tool does not run as a task, so it was not started; call it instead',
+)
 const NO_ANSWERS = notRun('validation_failed', 'only the task of an agent takes a message; nothing was sent')
 
 export class ToolTask {
@@ -61,13 +64,12 @@ export class ToolTask {
   }
 
   /** Returns a response whose result has the id and the state of the task. @throws Error */
-  async step({ kind, id = '' }: TaskStep, support: Json | undefined): Promise<McpMessage> {
+  async step({ kind, id = '' }: TaskStep): Promise<McpMessage> {
     const { taskIds, envelope } = this.#request
     // The rules for one tool must not give access to the tasks of another.
     const owner = JSON.stringify([envelope.caller, this.#message.params.name])
     if (kind === 'answer') throw new Refused(NO_ANSWERS)
     if (kind === 'start') {
-      if (support !== 'required' && support !== 'optional') throw new Refused(NO_TASK)
       const [response, name] = await this.#begin()
       const begun = taskIds.format(taskIds.newOwn(), owner, name)
       return name ? withState(EMPTY, begun, 'working') : withState(response, begun)

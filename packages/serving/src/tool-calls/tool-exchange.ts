@@ -29,7 +29,7 @@ import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
 import { agentStep } from '../tasks/agent-step.ts'
-import { ToolTask } from '../tasks/tool-task.ts'
+import { NO_TASK, ToolTask } from '../tasks/tool-task.ts'
 import { type SessionTool, SessionTools } from './session-tools.ts'
 
 const ASKS_FOR_INPUT: readonly unknown[] = [RPC_CODE.missingCapability, RPC_CODE.urlElicitation]
@@ -118,7 +118,7 @@ export class ToolExchange implements Exchange {
 
   #ask(client: McpClient, options: AskOptions): Promise<McpMessage> {
     const [{ task: step }, support] = [this.#window, this.#tool?.taskSupport]
-    if (step !== undefined) return new ToolTask(this.#request, client, options).step(step, support)
+    if (step !== undefined) return new ToolTask(this.#request, client, options).step(step)
     if (support === 'required') return new ToolTask(this.#request, client, options).run()
     return client.askInRounds(this.#message, options)
   }
@@ -140,6 +140,9 @@ export class ToolExchange implements Exchange {
     session.shown.set(name, tool.fingerprint)
     if ((definition || shown) && ![definition, shown].includes(tool.fingerprint)) return changed(tool.shown)
     if (onlyReads && !isReadOnly(tool.live)) return MAY_WRITE
+    const runsAsTask =
+      this.#request.server.agent !== undefined || ['required', 'optional'].includes(String(tool.taskSupport))
+    if (this.#window.task !== undefined && !runsAsTask) return NO_TASK
     const [schema, given] = [objectAt(tool.live, 'inputSchema'), objectAt(this.#message.params, 'arguments')]
     // Zod calls an argument required even if it has a default, which the server then fills in.
     const hasDefault = (member: string): boolean => objectAt(schema, 'properties', member).default !== undefined

@@ -41,7 +41,7 @@ export const STREAM = { 'content-type': 'text/event-stream' }
 export const scriptedAgent = async (
   t,
   answer,
-  { version = '1.0', binding = 'JSONRPC', streaming = true, card } = {},
+  { version = '1.0', binding = 'JSONRPC', streaming = true, card, lasts = false } = {},
 ) => {
   const server = createServer(async (request, response) => {
     const given = await answer(request.method === 'POST' ? await json(request) : {}, response)
@@ -51,19 +51,29 @@ export const scriptedAgent = async (
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const [address, clock] = [`http://127.0.0.1:${server.address().port}`, new ManualClock()]
   const supportedInterfaces = [{ url: '/', protocolBinding: binding, protocolVersion: version }]
-  const tasks = new AgentTasks(new TaskIds(`zns:${'a'.repeat(32)}`, new Uint8Array(32), () => address), clock)
+  const ids = Object.assign(new TaskIds(`zns:${'a'.repeat(32)}`, new Uint8Array(32), () => address), {
+    areLasting: lasts,
+  })
+  const tasks = new AgentTasks(ids, clock)
   const description = { agent: agentOf(card ?? { supportedInterfaces, capabilities: { streaming } }) }
   const agent = new CalledAgent({ description: () => description, target: () => ({ address, fields: {} }) }, tasks)
   t.after(() => {
     tasks.stop()
     server.close().closeAllConnections()
   })
-  const call = async (values, onProgress = () => undefined) => {
+  const call = async (values, onProgress = () => undefined, step = undefined) => {
     const signal = AbortSignal.timeout(60_000)
-    const { report, id, wantsCancel } = await agent.call({ caller: 'ann', values, signal, onProgress })
+    const { report, id, wantsCancel } = await agent.call({
+      caller: 'ann',
+      values,
+      signal,
+      onProgress,
+      step,
+      onId: () => undefined,
+    })
     const result = resultOf(report, id, wantsCancel)
     const texts = result.content.map((block) => block.text ?? block.name ?? block.resource.uri)
     return { ...taskIn(result), isError: result.isError === true, note: texts.pop(), texts }
   }
-  return { address, call, endWaits: () => clock.advance(45_000) }
+  return { address, call, restart: () => tasks.stop(), endWaits: () => clock.advance(45_000) }
 }

@@ -27,11 +27,9 @@ class Calls:
     async def find_tools(self, query: str, limit: int | None, service: str | None, callable: bool) -> list[FoundTool]:
         filters = {"limit": "" if limit is None else limit, "service": service or "", "callable": str(callable).lower()}
         answer = await self._transport.get("/v1/tools", q=query, **filters)
+        tools = [{**tool, "weak": answer.get("weak") is True} for tool in answer["tools"]]
         # Later releases may add members.
-        return [
-            FoundTool(**{name: tool[name] for name in FoundTool.__match_args__ if name in tool})
-            for tool in answer["tools"]
-        ]
+        return [FoundTool(**{name: tool[name] for name in FoundTool.__match_args__ if name in tool}) for tool in tools]
 
     async def describe_tool(self, id: str) -> JsonObject:
         return await self._transport.get("/v1/tools/definition", id=id)
@@ -55,8 +53,8 @@ class Calls:
             try:
                 return self.task(target, await self._transport.step("/v1/tasks", body))
             except RollcallError as error:
-                # A program may start more tasks at once than a watcher takes calls.
-                if (error.code, error.ran) != ("rate_limited", "no"):
+                # A program may start more tasks at once than a node or a watcher takes calls.
+                if error.ran != "no" or error.code not in ("rate_limited", "overloaded"):
                     raise
                 await patience.outlast(error)
 

@@ -107,6 +107,9 @@ class HeldTask:
         raise ToolError(message, last.result, {"task": self.id, "state": last.state})
 
     async def answer(self, input: TaskInput) -> bool:
+        # The id is already that of a question which the program has not seen.
+        if isinstance(self._stop, Question):
+            return False
         patience = Patience(self._transport.io, self._patience)
         was_over = self._has_ended()
         body = body_of(arguments_of(input), id=self.target, task=self.id, after="" if was_over else self._cursor)

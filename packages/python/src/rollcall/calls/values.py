@@ -48,6 +48,8 @@ class FoundTool:
     #: Why no call passes now, although this caller is allowed.
     reason: str | None = None
     read_only: bool = False
+    #: No tool fits well, so this may be the wrong one.
+    weak: bool = False
 
 
 @dataclass(frozen=True, slots=True)
