@@ -58,6 +58,12 @@ test('both flows and a renewal follow the settings of the dashboard', async (t) 
   )
 })
 
+test('the request for a device code has the secret of the client', async (t) => {
+  const { logIn } = begin(t)
+  await logIn(['--device', '--client-secret', 'shared'])
+  assert.equal(issuer.requests.find(({ path }) => path === '/device')?.client_secret, 'shared')
+})
+
 test('without a browser, a login takes a device code if it gets one, and else prints the URL', async (t) => {
   const { tryLogin, logIn } = begin(t)
   const overSsh = { SSH_CONNECTION: 'a b', PATH: '' }

@@ -20,7 +20,7 @@ export const requestDeviceCode = async ({ issuer, parameters }: Attempt): Promis
   // Keycloak demands PKCE here too, if the client has it. Other issuers ignore it.
   const { verifier, challenge } = await challengeOf()
   return issuer.ask(async (options) => {
-    const sent = [server, client, oauth.None(), { ...parameters, ...challenge }, options] as const
+    const sent = [server, client, issuer.authentication, { ...parameters, ...challenge }, options] as const
     const response = await oauth.deviceAuthorizationRequest(...sent)
     // Google has kept the name of a draft.
     const named = new Response((await response.text()).replace('"verification_url"', '"verification_uri"'), response)
