@@ -10,7 +10,8 @@ import { build } from 'esbuild'
 import { isRunning } from '../packages/calls/test/nodes/support/servers.ts'
 import { shellQuote, withVariables } from '../packages/cli/src/output/shell-quote.ts'
 import { loadSeedFile } from '../packages/data/src/seed-file.ts'
-import { replaceFileSync, writeSecretFile } from '../packages/identity/src/whole-file.ts'
+import { writeUserFile } from '../packages/identity/src/user-file.ts'
+import { writeSecretFile } from '../packages/identity/src/whole-file.ts'
 import { fromEnvironment } from '../packages/node/src/config/sources.ts'
 import { copyStore, fillView } from '../packages/store-level/src/store-files.ts'
 import { environmentOf, outputOf, ProcessPipe } from '../packages/upstream/src/index.ts'
@@ -162,7 +163,7 @@ test('on Windows, a file is replaced although another process has it open for a 
     t.mock.restoreAll()
     syncBuiltinESMExports()
   })
-  replaceFileSync(at('one'), 'new')
+  writeUserFile(at('one'), 'new')
   await writeSecretFile(at('two'), 'new', { overwrite: true })
   assert.deepEqual([readFileSync(at('one'), 'utf8'), readFileSync(at('two'), 'utf8')], ['new', 'new'])
 })

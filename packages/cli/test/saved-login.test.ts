@@ -177,7 +177,8 @@ test('a full disk is named, costs no refresh token, and does not prevent a logou
   age(desk)
   const write = fs.writeFileSync
   const full = t.mock.method(fs, 'writeFileSync', (path, text, options) => {
-    if (text === '' || !String(path).startsWith(desk.home)) return write(path, text, options)
+    const isOwn = typeof path === 'number' || String(path).startsWith(desk.home)
+    if (text === '' || !isOwn) return write(path, text, options)
     throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
   })
   syncBuiltinESMExports()

@@ -1,5 +1,5 @@
 /** Reads files that users provide. Every error names the file. */
-import { closeSync, openSync, readSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 
 /** Ten times the largest real file: a bundle of certificates, or 1,000 tokens with notes. */
@@ -16,12 +16,15 @@ const tooLarge = (name: string, mibMax = FILE_MIB_MAX): Error =>
 export const readInputFile = (path: string, mibMax: number = FILE_MIB_MAX): Buffer => {
   const file = openSync(path, 'r')
   try {
-    const chunk = Buffer.alloc(CHUNK_BYTES)
+    const bytesMax = mibMax * 2 ** 20
+    const known = fstatSync(file).size
+    if (known > bytesMax) throw tooLarge(path, mibMax)
     const parts: Buffer[] = []
-    for (let size = 0; size <= mibMax * 2 ** 20;) {
+    for (let size = 0; size <= bytesMax;) {
+      const chunk = Buffer.allocUnsafe(Math.max(known - size, CHUNK_BYTES))
       const length = readSync(file, chunk)
-      if (length === 0) return Buffer.concat(parts)
-      parts.push(Buffer.from(chunk.subarray(0, length)))
+      if (length === 0) return parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts)
+      parts.push(length === chunk.length ? chunk : Buffer.from(chunk.subarray(0, length)))
       size += length
     }
     throw tooLarge(path, mibMax)
@@ -48,8 +51,8 @@ export const readInputStream = async (stream: AsyncIterable<Buffer>, name: strin
 }
 
 /** Reads a text like `decodeText`. @throws Error like `readInputFile`, and for another encoding. */
-export const readTextFile = (path: string): string => {
-  const text = decodeText(readInputFile(path))
+export const readTextFile = (path: string, mibMax?: number): string => {
+  const text = decodeText(readInputFile(path, mibMax))
   if (text === undefined) throw encodingError(path)
   return text
 }

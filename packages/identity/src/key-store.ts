@@ -1,10 +1,10 @@
 /** Reads and writes key files on disk. */
 import { statSync } from 'node:fs'
-import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fail, ok, type Result } from '@rollcall/protocol'
 import { readTextFile } from './input-file.ts'
 import { formatKeyFile, type KeyPair, parseKeyFile } from './key-file.ts'
+import { makeUserFolder, writeUserFile } from './user-file.ts'
 import { writeSecretFile } from './whole-file.ts'
 
 /**
@@ -30,8 +30,9 @@ export const writeKeyFile = async (
   pair: KeyPair,
   options: { readonly overwrite?: boolean } = {},
 ): Promise<Result<undefined>> => {
-  await mkdir(dirname(path), { recursive: true })
-  const isWritten = await writeSecretFile(path, formatKeyFile(pair), options)
+  makeUserFolder(dirname(path))
+  if (options.overwrite) writeUserFile(path, formatKeyFile(pair), { isSecret: true })
+  const isWritten = options.overwrite || (await writeSecretFile(path, formatKeyFile(pair)))
   return isWritten ? ok(undefined) : fail('forbidden', `key file ${path} already exists and was not overwritten`)
 }
 

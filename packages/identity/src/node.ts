@@ -14,4 +14,5 @@ export {
 } from './node-token.ts'
 export { renameWithRetries } from './rename.ts'
 export { strictEncoding } from './strict-encoding.ts'
-export { replaceFileSync, syncFolder, writeSecretFile } from './whole-file.ts'
+export { makeUserFolder, writeUserFile } from './user-file.ts'
+export { syncFolder, writeSecretFile } from './whole-file.ts'

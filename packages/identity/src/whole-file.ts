@@ -1,6 +1,6 @@
 /** Writes a draft and renames it, so that other processes see the complete file or none, also after a crash. */
 import { randomUUID } from 'node:crypto'
-import { lchownSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, fchmodSync, fchownSync, fstatSync, fsyncSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { constants, copyFile, link, open, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { renameWithRetries, renameWithRetriesSync } from './rename.ts'
@@ -44,27 +44,52 @@ export const writeSecretFile = async (
   }
 }
 
-/** Replaces a small file that a command edits. */
+/** Puts a new file in the place of whatever has this path. For a file that belongs to a user, call `writeUserFile`. */
 export const replaceFileSync = (
   path: string,
-  text: string,
+  content: string | Uint8Array,
   {
     mode,
     owner,
   }: { readonly mode?: number | undefined; readonly owner?: { uid: number; gid: number } | undefined } = {},
 ): void => {
   const draft = draftOf(path)
+  const file = openSync(draft, 'wx', mode === undefined ? undefined : OWNER_ONLY)
   try {
-    writeFileSync(draft, text, { mode, flag: 'wx', flush: true })
-    if (owner !== undefined) lchownSync(draft, owner.uid, owner.gid)
+    try {
+      const made = fstatSync(file)
+      if (owner && (owner.uid !== made.uid || owner.gid !== made.gid)) fchownSync(file, owner.uid, owner.gid)
+      // File systems without modes, such as FAT, refuse the change, and give all files the same one.
+      if (mode !== undefined && mode !== (made.mode & 0o7777)) unlessUnsupported(() => fchmodSync(file, mode))
+      writeFileSync(file, content)
+      fsyncSync(file)
+    } finally {
+      closeSync(file)
+    }
     renameWithRetriesSync(draft, path)
   } finally {
     rmSync(draft, { force: true })
   }
+  unlessUnsupported(() => {
+    const folder = openSync(dirname(path), 'r')
+    try {
+      fsyncSync(folder)
+    } finally {
+      closeSync(folder)
+    }
+  })
+}
+
+const unlessUnsupported = (step: () => void): void => {
+  try {
+    step()
+  } catch (error) {
+    if (!UNSUPPORTED.has((error as NodeJS.ErrnoException).code)) throw error
+  }
 }
 
 /** Errors of systems that cannot sync a directory, such as Windows, and of a directory that may be written but not read. */
-const CANNOT_SYNC: ReadonlySet<unknown> = new Set(['EISDIR', 'EPERM', 'EACCES', 'EINVAL', 'ENOTSUP'])
+const UNSUPPORTED: ReadonlySet<unknown> = new Set(['EISDIR', 'EPERM', 'EACCES', 'EINVAL', 'ENOTSUP'])
 
 /** Syncs a directory, so that renames in it survive a power failure. */
 export const syncFolder = async (path: string): Promise<void> => {
@@ -72,7 +97,7 @@ export const syncFolder = async (path: string): Promise<void> => {
     const folder = await open(path)
     await folder.sync().finally(() => folder.close())
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && CANNOT_SYNC.has(error.code))) throw error
+    if (!(error instanceof Error && 'code' in error && UNSUPPORTED.has(error.code))) throw error
   }
 }
 

@@ -1,5 +1,5 @@
 /** Reads what an issuer publishes: its OpenID Connect discovery document and its key set. */
-import { readFile } from 'node:fs/promises'
+import { readInputFile, readTextFile } from '@rollcall/identity/node'
 import { readUpTo, send } from '@rollcall/outbound'
 import { isJsonObject, jsonProblem, quoteText } from '@rollcall/protocol'
 import { MANY_TENANTS } from './providers.ts'
@@ -22,7 +22,7 @@ const BYTES_MAX = 1024 * 1024
 /** @throws Error that names the cause. */
 export const readDocuments = async (settings: IssuerSettings, signal: AbortSignal): Promise<Documents> => {
   const { issuer, keysFile, keysUrl } = settings
-  if (keysFile !== '') return { keySet: await readKeyFile(keysFile) }
+  if (keysFile !== '') return { keySet: objectIn(readTextFile(keysFile), keysFile) }
   if (keysUrl !== '') return { keySet: await getJson(keysUrl, settings, signal) }
   const found = await getJson(`${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`, settings, signal)
   if (String(found.issuer).includes('{tenantid}')) throw new Error(MANY_TENANTS)
@@ -42,18 +42,17 @@ const endpointOf = (url: unknown, issuer: string): string | undefined =>
     ? url
     : undefined
 
-const readKeyFile = async (file: string): Promise<Documents['keySet']> => objectIn(await readFile(file, 'utf8'), file)
-
 const objectIn = (text: string, source: string): Readonly<Record<string, unknown>> => {
-  const value: unknown = jsonProblem(text) === undefined ? JSON.parse(text) : undefined
-  if (!isJsonObject(value)) throw new Error(`${source} is not a JSON object`)
+  const problem = jsonProblem(text)
+  const value: unknown = problem === undefined ? JSON.parse(text) : undefined
+  if (!isJsonObject(value)) throw new Error(`${source} is not a JSON object${problem ? `: ${problem}` : ''}`)
   return value
 }
 
 /** Follows no redirect, which would take the node's token to another place. Both files can change at any time. */
 const getJson = async (url: string, { caFile, tokenFile }: IssuerSettings, signal: AbortSignal) => {
-  const ca = caFile === '' ? undefined : await readFile(caFile)
-  const token = tokenFile === '' ? undefined : (await readFile(tokenFile, 'utf8')).trim()
+  const ca = caFile === '' ? undefined : readInputFile(caFile)
+  const token = tokenFile === '' ? undefined : readTextFile(tokenFile).trim()
   const headers = {
     accept: 'application/json, application/jwk-set+json',
     ...(token && { authorization: `Bearer ${token}` }),

@@ -5,12 +5,12 @@
  */
 
 import { createHash, randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { holder, type Log, type Principal } from '@rollcall/core'
 import { ADMIN_TOKEN_FILE } from '@rollcall/data'
 import type { TokenSource } from '@rollcall/http'
-import { readTextFile, replaceFileSync } from '@rollcall/identity/node'
+import { makeUserFolder, readTextFile, writeUserFile } from '@rollcall/identity/node'
 import { cutText, isJsonObject, jsonProblem, ok, type Result } from '@rollcall/protocol'
 import type { Config } from './config/index.ts'
 
@@ -36,7 +36,6 @@ const ID_BYTES = 4
 const NOTE_CHARS_MAX = 200
 const LINE_CHARS_MAX = 4096
 const TOKENS_MAX = 1000
-const OWNER_ONLY = 0o600
 
 export const adminTokenFile = ({ security, node }: Pick<Config, 'security' | 'node'>): string =>
   security.adminTokenFile || join(node.dataDir, ADMIN_TOKEN_FILE)
@@ -164,11 +163,7 @@ const parseLine = (line: string, place: string): AdminToken => {
   }
 }
 
-/** Replaces the file atomically, so that a running node never reads a partial list. */
 const writeLines = (file: string, lines: readonly Line[]): void => {
-  mkdirSync(dirname(file), { recursive: true })
-  // Otherwise the node could read no token after an operator changed the file as root.
-  const owner =
-    process.getuid?.() === 0 ? (statSync(file, { throwIfNoEntry: false }) ?? statSync(dirname(file))) : undefined
-  replaceFileSync(file, lines.map(({ text }) => `${text}\n`).join(''), { mode: OWNER_ONLY, owner })
+  makeUserFolder(dirname(file))
+  writeUserFile(file, lines.map(({ text }) => `${text}\n`).join(''), { isPrivate: true })
 }

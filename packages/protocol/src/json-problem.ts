@@ -1,6 +1,7 @@
 /** Locates errors in JSON. The messages of `JSON.parse` often lack the position, and they quote text that may be a key. */
 
 import { LIMITS } from './limits.ts'
+import { damageAt } from './text-damage.ts'
 
 type Expected = 'value' | 'name' | 'colon' | 'comma'
 
@@ -21,7 +22,7 @@ export const jsonProblem = (text: string): string | undefined => {
     const closer = closers.at(-1)
     const start = at
     if (expected === 'comma' && closer === undefined)
-      return char === undefined ? undefined : located(text, at, hintFor(char) ?? 'more text follows the value')
+      return char === undefined ? undefined : located(text, at, hintFor(text, at) ?? 'more text follows the value')
     if (char === undefined) return located(text, at, previous < 0 ? 'the text is empty' : 'the text ends too early')
     if (char === closer && text[previous] === ',')
       return located(text, previous, `a comma before ${char} is not allowed`)
@@ -50,7 +51,7 @@ export const jsonProblem = (text: string): string | undefined => {
         colon: 'a colon',
         comma: `a comma or ${closer}`,
       }
-      if (at === start) return located(text, at, hintFor(char) ?? `expected ${wanted[expected]}`)
+      if (at === start) return located(text, at, hintFor(text, at) ?? `expected ${wanted[expected]}`)
       expected = 'comma'
     }
     previous = start
@@ -78,7 +79,10 @@ const stringEnd = (text: string, from: number): number => {
   return at
 }
 
-const hintFor = (char: string): string | undefined => {
+const hintFor = (text: string, at: number): string | undefined => {
+  const char = text.charAt(at)
+  const damage = damageAt(text, at)
+  if (damage !== undefined) return `this is ${damage}`
   if (char === '/' || char === '#') return 'JSON has no comments'
   if ("'‘’“”".includes(char)) return 'JSON needs straight double quotes'
   return char === '\uFEFF' ? 'a byte order mark is not allowed' : undefined

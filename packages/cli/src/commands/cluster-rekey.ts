@@ -1,14 +1,14 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RollcallError } from '@rollcall/client'
-import { readTextFile, writeSecretFile } from '@rollcall/identity/node'
+import { writeSecretFile } from '@rollcall/identity/node'
 import type { ClusterKey, ControlJson, Review } from '@rollcall/node'
 import { parseTeamToken } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { adminToken } from '../credentials/admin-token.ts'
 import { clusterKey, withKeyOrToken } from '../credentials/cluster-key.ts'
 import { withOwnKey } from '../credentials/cluster-tokens.ts'
-import { tokensIn, withoutComments } from '../credentials/token-text.ts'
+import { tokensIn, tokenTextOf } from '../credentials/token-text.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { type Machine, readMachines, shortPath } from '../machines/machines-file.ts'
 import type { Context } from '../program/context.ts'
@@ -155,11 +155,11 @@ const readTeamTokens = (context: Context, file: string | undefined): readonly Ui
   if (file === undefined) return []
   let text: string
   try {
-    text = readTextFile(context.path(file, '--team-tokens'))
+    text = tokenTextOf(context.path(file, '--team-tokens'))
   } catch (error) {
     throw new UsageError(`cannot read --team-tokens: ${error instanceof Error ? error.message : error}`)
   }
-  return tokensIn(withoutComments(text), `token in ${file}`).flatMap((token) => {
+  return tokensIn(text, `token in ${file}`).flatMap((token) => {
     const parsed = parseTeamToken(token)
     return parsed.ok && parsed.value !== undefined ? [parsed.value.seed] : []
   })

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { accessSync, constants, lstatSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { reasonOf } from '@rollcall/client'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { writeUserFile } from '@rollcall/identity/node'
 import { type JsonObject, objectAt, withoutTeamKey } from '@rollcall/protocol'
 import { EDITORS, type EditorName, serviceUrlOf } from '@rollcall/utils/editors'
 import { clusterOptions, ownNode, ownScript } from '../bridge/own-command.ts'
@@ -141,5 +141,5 @@ const read = (path: string): { readonly text: string; readonly target: string; r
 
 const write = (path: string, text: string, mode: number): void => {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  replaceFileSync(path, text, { mode })
+  writeUserFile(path, text, { isPrivate: mode === OWNER_ONLY })
 }

@@ -1,5 +1,5 @@
-import { withoutQuotes } from '@rollcall/identity/node'
-import { CLUSTER_TOKEN_PREFIX, parseTeamToken } from '@rollcall/protocol'
+import { readTextFile, withoutQuotes } from '@rollcall/identity/node'
+import { CLUSTER_TOKEN_PREFIX, damageIn, parseTeamToken } from '@rollcall/protocol'
 import type { Environment } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
 
@@ -10,7 +10,7 @@ export const tokenIn = (text: string | undefined, source: string): string | unde
   if (!/^[\w.-]+$/.test(token)) {
     const isList = token.split(SEPARATOR).every((word) => word.startsWith(CLUSTER_TOKEN_PREFIX))
     const expected = isList
-      ? 'one token, or several with the key of the same team; only a watcher takes other lists'
+      ? 'one token; only a watcher takes the tokens of several teams'
       : 'letters, digits, dots, _ and - without quotes'
     throw new UsageError(`invalid ${source}: expected ${expected}.`)
   }
@@ -19,8 +19,22 @@ export const tokenIn = (text: string | undefined, source: string): string | unde
   throw new UsageError(`invalid ${source}: ${team.message}.`)
 }
 
-/** A file with tokens may say in comments whose they are. */
-export const withoutComments = (text: string): string => text.replace(/(?:^|\s)#.*/g, '')
+/** A token of the cluster, up to the key of its team. Its length tells its start from an `rcc_` within it. */
+const TOKEN = /rcc_[\w-]{43}(?=rcc_|[^\w-]|$)/g
+
+/**
+ * Returns the tokens in a file, without its comments. `>> FILE` puts a new token directly after the last line if that has no line
+ * break, so such a token gets a line of its own.
+ * @throws Error like `readTextFile`, or for what copying or merging has left in the file.
+ */
+export const tokenTextOf = (path: string): string => {
+  const text = readTextFile(path)
+  // Any kind of space separates tokens.
+  const damage = damageIn(text.replace(/[^\S\n]/g, ' '))
+  if (damage !== undefined) throw new Error(`${path}: ${damage}`)
+  const followsWord = (at: number): boolean => /[\w-]["']?$/.test(text.slice(Math.max(0, at - 2), at))
+  return text.replace(TOKEN, (token, at) => (followsWord(at) ? `\n${token}` : token)).replace(/(?:^|\s)#.*/g, '')
+}
 
 const SEPARATOR = /[\s,]+/
 
@@ -33,11 +47,12 @@ export const tokensIn = (text: string | undefined, source: string): readonly str
   )
 }
 
-/** Like `tokenIn`. People replace a team's token by appending the new one to its file, so the last one counts, as in a watcher. */
+/** Like `tokenIn`. People replace a token by appending the new one to its file, so the last one counts, as in a watcher. */
 export const latestTokenIn = (text: string | undefined, source: string): string | undefined => {
   const tokens = tokensIn(text, source)
-  const teams = new Set(tokens.map(parseTeamToken).map((parsed) => (parsed.ok ? parsed.value?.team : undefined)))
-  return teams.size === 1 && !teams.has(undefined) ? tokens.at(-1) : tokenIn(text, source)
+  const teams = new Set(tokens.map(parseTeamToken).flatMap((parsed) => (parsed.ok && parsed.value?.team) || []))
+  const isList = tokens.every((token) => token.startsWith(CLUSTER_TOKEN_PREFIX))
+  return isList && teams.size <= 1 ? tokens.at(-1) : tokenIn(text, source)
 }
 
 /** Returns the variables with tokens, without the keys of teams. A wrapped program may read and call, but has no use for those. */

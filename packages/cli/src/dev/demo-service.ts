@@ -1,16 +1,20 @@
 /** Creates the service whose instances `rollcall dev` runs. */
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DeveloperClient, RollcallError } from '@rollcall/client'
-import { generateSeed, keyPairOf, nativeSigner, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
+import {
+  generateSeed,
+  keyPairOf,
+  nativeSigner,
+  readKeyFile,
+  writeKeyFile,
+  writeUserFile,
+} from '@rollcall/identity/node'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { SECRET_FILE } from './files.ts'
 
 export const DEMO_HANDLE = 'demo'
 export const DEMO_SERVICE = 'checkout'
 export const OWNER_FILE = 'owner.key'
-
-const OWNER_ONLY = 0o600
 
 /**
  * Writes a secret of the demo service to its file in `dataDir`, and returns it. It ends the instances of earlier runs.
@@ -25,7 +29,7 @@ export const createDemoService = async (
   const owner = new DeveloperClient({ registries, signer, token: await tokenOfOwner() })
   const created = await owner.createService(DEMO_SERVICE).catch(ignore('already_registered'))
   const { secret } = created ?? (await owner.rotateService(DEMO_SERVICE, { overlapMs: 0 }))
-  writeFileSync(join(dataDir, SECRET_FILE), `${secret}\n`, { mode: OWNER_ONLY })
+  writeUserFile(join(dataDir, SECRET_FILE), `${secret}\n`, { isSecret: true })
   return secret
 }
 

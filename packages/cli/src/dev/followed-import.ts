@@ -1,7 +1,7 @@
 /** The files that `rollcall dev --import` reads, and reads again when one of them or of their editors' settings changes. */
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { writeUserFile } from '@rollcall/identity/node'
 import type { Json, JsonObject } from '@rollcall/protocol'
 import { copyOf, originalOf } from '../import/editors/editor.ts'
 import type { Draft, Reading } from '../import/found.ts'
@@ -65,7 +65,7 @@ export class FollowedImport {
   /** Gives the watcher the current servers. */
   writeTo(file: string): void {
     this.#ids.save()
-    replaceFileSync(file, this.current.text)
+    writeUserFile(file, this.current.text)
   }
 
   /** The first import. @throws UsageError */

@@ -2,9 +2,9 @@
  * Two editors often have different servers of one name, and the later one is listed as `NAME-2`. Their addresses are pasted into the
  * editors, so each must stay with its file and entry, also if the order of the files changes or the other server is removed.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { readTextFile, writeUserFile } from '@rollcall/identity/node'
 import { foldText, parseJsonObject, textsIn } from '@rollcall/protocol'
 import { originalOf } from '../import/editors/editor.ts'
 import type { Draft } from '../import/found.ts'
@@ -18,7 +18,7 @@ export class ServerIds {
   constructor(dataDir: string, isFresh: boolean) {
     this.#dataDir = dataDir
     const path = join(dataDir, SERVER_IDS_FILE)
-    const saved = isFresh || !existsSync(path) ? undefined : parseJsonObject(readFileSync(path, 'utf8'))
+    const saved = isFresh || !existsSync(path) ? undefined : parseJsonObject(readTextFile(path))
     for (const [name, places] of Object.entries(saved ?? {})) this.#places.set(name, textsIn(places))
   }
 
@@ -41,7 +41,7 @@ export class ServerIds {
   }
 
   save(): void {
-    replaceFileSync(
+    writeUserFile(
       join(this.#dataDir, SERVER_IDS_FILE),
       `${JSON.stringify(Object.fromEntries(this.#places), undefined, 2)}\n`,
     )

@@ -1,19 +1,20 @@
 /** The teams that own what `rollcall dev` makes callable, and their tokens. */
-import { existsSync, readFileSync } from 'node:fs'
+
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pause, RollcallClient, reasonOf, systemClock } from '@rollcall/client'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { writeUserFile } from '@rollcall/identity/node'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { serviceDisable } from '../commands/service-disable.ts'
 import { teamCreate } from '../commands/team-create.ts'
 import { teamToken } from '../commands/team-token.ts'
+import { latestTokenIn, tokenTextOf } from '../credentials/token-text.ts'
 import { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type Commands, makeProgram } from '../program/program.ts'
 import { DEMO_HANDLE, OWNER_FILE } from './demo-service.ts'
 import { type Holder, TEAM, tokenFileOf } from './files.ts'
 
-const OWNER_ONLY = 0o600
 /** Nodes that have just started report their features a moment later, and can be busy with each other. */
 const TRIES_MAX = 20
 const RETRY_MS = 500
@@ -39,14 +40,14 @@ export class DevTeam {
   /** Keeps the token of an earlier run while it works, so that the entry in the editor stays valid. */
   async tokenOf(holder: Holder): Promise<string> {
     const file = tokenFileOf(this.#dataDir, holder)
-    const saved = existsSync(file) ? readFileSync(file, 'utf8').trim() : ''
+    const saved = existsSync(file) ? latestTokenIn(tokenTextOf(file), `token in ${file}`) : ''
     const login = saved && (await new RollcallClient({ registries: [this.#url], token: saved }).read('/v1/login'))
     if (login && login.caller !== undefined) return saved
     const team = holder === 'checkout' ? [DEMO_HANDLE, '--from-key', join(this.#dataDir, OWNER_FILE)] : [TEAM]
     const scope = holder === 'editor' ? 'search,call' : 'search,register'
     await this.run(['team', 'create', ...team])
     const token = await this.run(['team', 'token', ...team, '--note', holder, '--scope', scope])
-    replaceFileSync(file, `${token}\n`, { mode: OWNER_ONLY })
+    writeUserFile(file, `${token}\n`, { isSecret: true })
     return token
   }
 

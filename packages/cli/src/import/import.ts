@@ -1,8 +1,8 @@
 /** Turns the files of other programs into the file of a watcher. */
 
-import { existsSync, realpathSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { writeUserFile } from '@rollcall/identity/node'
 import type { JsonObject } from '@rollcall/protocol'
 import { parseFileService, readLargeText, ServiceError } from '@rollcall/watcher/file'
 import type { Context } from '../program/context.ts'
@@ -171,11 +171,9 @@ const problemOf = (entry: JsonObject, environment: Readonly<Record<string, strin
   }
 }
 
-/** A watcher never sees half of the file. */
 const replace = (path: string, text: string): void => {
-  const target = existsSync(path) ? realpathSync(path) : path
   try {
-    replaceFileSync(target, text, { mode: statSync(target, { throwIfNoEntry: false })?.mode })
+    writeUserFile(path, text)
   } catch (cause) {
     throw new Error(`cannot write ${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
   }

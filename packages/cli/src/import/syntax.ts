@@ -1,5 +1,5 @@
 /** Finds out the syntax of a file, and parses it. No message quotes the file: it holds secrets. */
-import { type Json, jsonProblem } from '@rollcall/protocol'
+import { damageIn, type Json, jsonProblem } from '@rollcall/protocol'
 import { EXCESS, readLargeText } from '@rollcall/watcher/file'
 import * as toml from 'smol-toml'
 import { UsageError } from '../program/failure.ts'
@@ -23,6 +23,8 @@ export const parseSource = async (text: string, file: string): Promise<Json> => 
   if (/\.toml$/i.test(file) || /^[ \t]*\[?mcp_servers\b/m.test(text)) return parseToml(text, file)
   if (/\.hcl$/i.test(file) || /^[ \t]*services?[ \t]*(?:=\s*)?[{[]/m.test(text)) return parseHcl(text, file)
   if (/\.jsonc?$/i.test(file) || /^["[]/.test(start)) return parseJson(text, file)
+  const damage = damageIn(text)
+  if (damage !== undefined) throw new UsageError(`${file}: ${damage}`)
   const advice = /^services:/m.test(text)
     ? ' To register the containers of a compose file, label them and use rollcall run --docker. A file of services needs no import: use rollcall run --file.'
     : ''
@@ -81,7 +83,9 @@ export const parseToml = (text: string, file: string): Json => {
     // Dotted keys nest without brackets.
     if (error instanceof RangeError) throw new UsageError(`${file}: ${EXCESS.depthMax}`)
     if (!(error instanceof toml.TomlError)) throw error
-    throw new UsageError(`${file}:${error.line}:${error.column}: ${error.message.split('\n')[0]}`)
+    throw new UsageError(
+      `${file}:${error.line}:${error.column}: ${damageIn(text, error.line) ?? error.message.split('\n')[0]}`,
+    )
   }
 }
 
@@ -94,7 +98,9 @@ const parseHcl = async (text: string, file: string): Promise<Json> => {
   } catch (error) {
     const [, line, column, what] = /:(\d+),(\d+)[-\d,]*: ([^;]*)/.exec(String(error)) ?? []
     throw new UsageError(
-      line === undefined ? `${file}: invalid HCL` : `${file}:${line}:${column}: invalid HCL: ${what}`,
+      line === undefined
+        ? `${file}: invalid HCL`
+        : `${file}:${line}:${column}: invalid HCL: ${damageIn(text, Number(line)) ?? what}`,
     )
   }
 }

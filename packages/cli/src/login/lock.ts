@@ -2,10 +2,12 @@
  * Lets one command at a time change the logins. Many issuers accept a refresh token once, and end the login if it comes again.
  * `proper-lockfile` releases its lock and exits at Ctrl-C, while the only valid token may be on its way.
  */
-import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+
+import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { pause, reasonOf, systemClock } from '@rollcall/client'
+import { makeUserFolder } from '@rollcall/identity/node'
 import { onStopSignal, type StopSignal } from '../program/signals.ts'
 
 /** A holder sends at most one request to an issuer, which has half this time. An older lock is that of a killed command. */
@@ -36,7 +38,7 @@ export const withLock = async <T>(path: string, work: () => T | Promise<T>): Pro
 
 const tryLock = (lock: string): boolean => {
   try {
-    mkdirSync(dirname(lock), { recursive: true, mode: 0o700 })
+    makeUserFolder(dirname(lock))
     const held = statSync(lock, { throwIfNoEntry: false })
     if (held !== undefined && Math.abs(Date.now() - held.mtimeMs) > LOCK_MS_MAX) rmSync(lock, { force: true })
     // An empty file fits on a full disk, where a logout must still work.

@@ -1,8 +1,8 @@
 /** The logins of this user, one for each cluster, saved in `~/.rollcall/logins.json`. */
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { reasonOf } from '@rollcall/client'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { readTextFile, writeUserFile } from '@rollcall/identity/node'
 import { fail, isJsonObject, ok, parseJsonObject, type Result } from '@rollcall/protocol'
 import { type Environment, homeOf } from '../local/home.ts'
 
@@ -35,15 +35,13 @@ export interface SavedLogin extends IssuerClient, Tokens {
   readonly subject: string
 }
 
-const OWNER_ONLY = 0o600
-
 export const loginFileOf = (environment: Environment): string => join(homeOf(environment), '.rollcall', 'logins.json')
 
 /** Returns no logins if the file does not exist. A failure never quotes the file, which has secrets. */
 export const readLogins = (path: string): Result<readonly SavedLogin[]> => {
   if (!existsSync(path)) return ok([])
   try {
-    const logins: unknown = parseJsonObject(readFileSync(path, 'utf8'))?.logins
+    const logins: unknown = parseJsonObject(readTextFile(path))?.logins
     return Array.isArray(logins) && logins.every(isLogin) ? ok(logins) : fail('malformed', `${path} is damaged`)
   } catch (error) {
     return fail('malformed', `cannot read ${path}: ${reasonOf(error)}`)
@@ -65,7 +63,7 @@ const isText = (value: unknown): boolean => typeof value === 'string'
 export const writeLogins = (path: string, logins: readonly SavedLogin[]): void => {
   try {
     if (logins.length === 0) rmSync(path, { force: true })
-    else replaceFileSync(path, `${JSON.stringify({ logins }, null, 2)}\n`, { mode: OWNER_ONLY })
+    else writeUserFile(path, `${JSON.stringify({ logins }, null, 2)}\n`, { isSecret: true })
   } catch (cause) {
     throw new Error(`cannot write ${path}: ${reasonOf(cause)}`, { cause })
   }

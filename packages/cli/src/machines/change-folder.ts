@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CLUSTER_KEY_FILE } from '@rollcall/data'
-import { writeSecretFile } from '@rollcall/identity/node'
+import { writeUserFile } from '@rollcall/identity/node'
 import { equalBytes } from '@rollcall/protocol'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -30,7 +30,7 @@ export const replaceKey = async (folder: string, text: string, retired: Uint8Arr
   for (const name of [CLUSTER_KEY_FILE, ADMIN_TOKEN_FILE, MACHINES_FILE])
     if (existsSync(join(folder, name))) await copyFile(join(folder, name), join(earlier, name))
   const path = join(folder, CLUSTER_KEY_FILE)
-  await writeSecretFile(path, text, { overwrite: true })
+  writeUserFile(path, text, { isSecret: true })
   return path
 }
 
@@ -39,7 +39,7 @@ export const dropMachine = async (context: Context, path: string, gone: Machine)
   const folder = resolve(path)
   const before = readMachines(folder)
   if (before === undefined) return
-  await saveMachines(folder, { ...before, machines: before.machines.filter(({ nodeId }) => nodeId !== gone.nodeId) })
+  saveMachines(folder, { ...before, machines: before.machines.filter(({ nodeId }) => nodeId !== gone.nodeId) })
   await rm(join(folder, gone.name), { recursive: true, force: true })
   leaveContext(context, folder, gone)
 }

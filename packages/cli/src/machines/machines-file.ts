@@ -1,6 +1,6 @@
 /** `machines.json` in the folder of `cluster init`. The folders of the machines follow from it, and can be written again at any time. */
 import { join, relative } from 'node:path'
-import { writeSecretFile } from '@rollcall/identity/node'
+import { writeUserFile } from '@rollcall/identity/node'
 import { formatHostPort, isJsonObject, type Json, type NodeId, parseNodeId } from '@rollcall/protocol'
 import { readJsonFile } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
@@ -67,8 +67,8 @@ export const readMachines = (folder: string): Machines | undefined => {
   return { image: image?.toString(), tls, restores: parseNodeId(String(restores)), machines: machines.map(machineOf) }
 }
 
-export const saveMachines = async (folder: string, { machines, ...rest }: Machines): Promise<void> => {
+export const saveMachines = (folder: string, { machines, ...rest }: Machines): void => {
   const entries = machines.map(({ nodeId, invitation, ...place }) => ({ ...place, node_id: nodeId, invitation }))
   const text = JSON.stringify({ format: FORMAT, ...rest, machines: entries }, undefined, 2)
-  await writeSecretFile(join(folder, MACHINES_FILE), `${text}\n`, { overwrite: true })
+  writeUserFile(join(folder, MACHINES_FILE), `${text}\n`, { isSecret: true })
 }

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { HANDOVER_FILE, KEY_FILE } from '@rollcall/data'
-import { generateSeed, readInputFile, replaceFileSync, writeSecretFile } from '@rollcall/identity/node'
+import { generateSeed, readInputFile, writeSecretFile, writeUserFile } from '@rollcall/identity/node'
 import {
   CLUSTER_KEY_FILE,
   type ClusterKey,
@@ -114,12 +114,12 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   await writeSecretFile(join(folder, '.gitignore'), GITIGNORE)
   await writeSecretFile(join(folder, SETTINGS_FILE), NODE_TOML)
   if (isNew) await writeSecretFile(join(folder, 'policy.toml'), POLICY_TOML)
-  if (tls.newCa) await replace(join(folder, CA_KEY_FILE), pemOfKey(tls.newCa.key))
-  if (tls.ca !== undefined) replaceFileSync(join(folder, CA_FILE), tls.ca)
+  if (tls.newCa) replace(join(folder, CA_KEY_FILE), pemOfKey(tls.newCa.key))
+  if (tls.ca !== undefined) writeUserFile(join(folder, CA_FILE), tls.ca)
   // A later run cannot tell that any more.
   if (tls.isCaChanged && !isNew)
     context.changed(`added a CA to ${CA_FILE}, which people and watchers need before the machines`)
-  if (adminToken !== undefined) await replace(join(folder, ADMIN_TOKEN_FILE), `${adminToken}\n`)
+  if (adminToken !== undefined) replace(join(folder, ADMIN_TOKEN_FILE), `${adminToken}\n`)
   const [first] = machines
   if (restore !== undefined && first !== undefined) {
     await mkdir(join(folder, first.name), OWNER_ONLY)
@@ -129,10 +129,12 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
     if (key !== undefined) await listInvitation(folder, { nodeId, clusterKey: key.publicKey, nowMs, note: host })
   const restores = restore === undefined ? before?.restores : first?.nodeId
   if (isNew) await writeSecretFile(keyPath, seed)
-  await saveMachines(folder, { image: imageName, tls: tls.tls, restores, machines }).catch(async (error: unknown) => {
+  try {
+    saveMachines(folder, { image: imageName, tls: tls.tls, restores, machines })
+  } catch (error) {
     if (isNew) await rm(keyPath)
     throw error
-  })
+  }
   context.changed(`saved ${join(folder, MACHINES_FILE)}`)
   // Without the files in --tls, the machines that were not written would keep their earlier certificates.
   const again = [folder, ...(choices.tls ?? []).flatMap((value) => ['--tls', value])].map(shellQuote).join(' ')
@@ -151,8 +153,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   return { ...admitted, context: name, isNew, earlier, tls, image, backupAt: backup?.madeAt }
 }
 
-const replace = (path: string, content: string | Uint8Array): Promise<boolean> =>
-  writeSecretFile(path, content, { overwrite: true })
+const replace = (path: string, content: string | Uint8Array): void => writeUserFile(path, content, { isSecret: true })
 
 interface Found {
   readonly before: Machines | undefined
@@ -237,11 +238,12 @@ const writeMachine = async (
   }
   await mkdir(config, OWNER_ONLY)
   for (const [name, content] of Object.entries(files))
-    await (content === undefined ? rm(join(config, name), { force: true }) : replace(join(config, name), content))
-  if (handover) await replace(join(config, HANDOVER_FILE), handover)
+    if (content === undefined) await rm(join(config, name), { force: true })
+    else replace(join(config, name), content)
+  if (handover) replace(join(config, HANDOVER_FILE), handover)
   if (handover === null) await rm(join(config, HANDOVER_FILE), { force: true })
   if (!restores) await rm(join(folder, BACKUP_FILE), { force: true })
-  await replace(join(folder, 'invitation.env'), `ROLLCALL_JOIN=${machine.invitation}\n`)
+  replace(join(folder, 'invitation.env'), `ROLLCALL_JOIN=${machine.invitation}\n`)
   await writeImage(folder, image)
-  await replace(join(folder, 'docker-compose.yml'), machineCompose({ machine, image, acme, hasCa, restores }))
+  replace(join(folder, 'docker-compose.yml'), machineCompose({ machine, image, acme, hasCa, restores }))
 }

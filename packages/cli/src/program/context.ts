@@ -3,16 +3,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ClientOptions, RollcallClient, Team } from '@rollcall/client'
-import {
-  findNodeToken,
-  type KeyPair,
-  nativeSigner,
-  parsePath,
-  readKeyFile,
-  readTextFile,
-} from '@rollcall/identity/node'
+import { findNodeToken, type KeyPair, nativeSigner, parsePath, readKeyFile } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
-import { latestTokenIn, tokensIn, withoutComments } from '../credentials/token-text.ts'
+import { latestTokenIn, tokensIn, tokenTextOf } from '../credentials/token-text.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import { Login } from '../login/login.ts'
 import { ADMIN_TOKEN_FILE, readMachines, urlOf } from '../machines/machines-file.ts'
@@ -133,7 +126,7 @@ export class Context {
     // `context add` can have put other hosts beside the machines.
     const own = readMachines(folder)?.machines.map(urlOf) ?? []
     if (!this.registries.urls.every((url) => own.includes(url))) return undefined
-    return latestTokenIn(withoutComments(readTextFile(path)), `token in ${path}`)
+    return latestTokenIn(tokenTextOf(path), `token in ${path}`)
   }
 
   /** Returns the context of the same command at other nodes. */
@@ -282,7 +275,7 @@ export class Context {
     }
     const { path, source } = file
     try {
-      const saved = withoutComments(readTextFile(path))
+      const saved = tokenTextOf(path)
       if (saved.trim() === '') this.warn(`${path}, which ${source} names, has no token`)
       return [saved, `token in ${path}`]
     } catch (error) {

@@ -1,8 +1,7 @@
 /** Named contexts: the registries of several clusters, saved in `~/.rollcall/contexts.json`. */
 
-import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { replaceFileSync } from '@rollcall/identity/node'
+import { makeUserFolder, writeUserFile } from '@rollcall/identity/node'
 import { foldText, isJsonObject, type Json, withoutCredentials } from '@rollcall/protocol'
 import { type Environment, homeOf, readJsonFile } from '../local/home.ts'
 import { UsageError } from '../program/failure.ts'
@@ -46,9 +45,9 @@ const isTexts = (value: Json | undefined): value is readonly string[] =>
 
 export const writeContexts = (environment: Environment, { current, clusters }: NamedContexts): void => {
   const path = pathOf(environment)
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  makeUserFolder(dirname(path))
   const entries = [...clusters].map(([name, one]) => [name, (one.ca ?? one.folder) === undefined ? one.urls : one])
-  replaceFileSync(path, `${JSON.stringify({ current, contexts: Object.fromEntries(entries) }, null, 2)}\n`)
+  writeUserFile(path, `${JSON.stringify({ current, contexts: Object.fromEntries(entries) }, null, 2)}\n`)
 }
 
 /** Returns the spelling under which a name is saved, or the trimmed name if it is new. */

@@ -88,11 +88,7 @@ const SYNTAX_HINTS: readonly (readonly [RegExp, string])[] = [
 export const fileProblem = (path: string, error: unknown, kind = 'configuration file'): string => {
   if (error instanceof TomlError) {
     const [what = ''] = error.message.split('\n')
-    const [, usual = ''] = SYNTAX_HINTS.find(([pattern]) => pattern.test(what)) ?? []
-    const line = error.codeblock.split('\n').find((text) => text.trimStart().startsWith(`${error.line}:`)) ?? ''
-    const hint = /[^\S \t]|\u200b/.test(line)
-      ? '; the line has a no-break space or a similar one; type it again'
-      : usual
+    const [, hint = ''] = SYNTAX_HINTS.find(([pattern]) => pattern.test(what)) ?? []
     return `invalid ${kind} ${path}: line ${error.line}, column ${error.column}: ${what.trim()}${hint}.`
   }
   return `cannot read ${kind} ${path}: ${error instanceof Error ? error.message : String(error)}.`

@@ -1,5 +1,6 @@
 import { decodeText, encodingError, readInputFile } from '@rollcall/identity/node'
-import { parse } from 'smol-toml'
+import { damageIn } from '@rollcall/protocol'
+import { parse, TomlError } from 'smol-toml'
 
 type Document = Readonly<Record<string, unknown>>
 
@@ -12,7 +13,16 @@ export const parseTomlFile = (
 ): { readonly text: string; readonly document: Document } => {
   const text = decodeText(bytes, { fatal: false })
   if (text === undefined) throw encodingError(path)
-  const document = parse(text)
+  const document = parseText(text)
   if (JSON.stringify(document).includes('\uFFFD')) throw encodingError(path)
   return { text, document }
+}
+
+const parseText = (text: string): Document => {
+  try {
+    return parse(text)
+  } catch (cause) {
+    const damage = cause instanceof TomlError ? damageIn(text, cause.line) : undefined
+    throw damage === undefined ? cause : new Error(damage, { cause })
+  }
 }

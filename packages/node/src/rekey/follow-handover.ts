@@ -4,9 +4,10 @@
  */
 
 import { existsSync } from 'node:fs'
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { CLUSTER_KEY_FILE, HANDOVER_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE } from '@rollcall/data'
+import { readInputFile } from '@rollcall/identity/node'
 import { equalBytes } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
 import type { ClusterKey } from '../membership/cluster-key.ts'
@@ -115,7 +116,7 @@ export const readHandover = async (path: string): Promise<Found | undefined> => 
   if (file === undefined) return undefined
   if (!file.isFile() || file.size > HANDOVER_BYTES_MAX)
     return unusable(file.isFile() ? 'it is too large' : 'it is no file')
-  const bytes = await readFile(path).catch(({ message }) => unusable(message))
+  const bytes = await Promise.try(() => readInputFile(path)).catch(({ message }) => unusable(message))
   const decoded = await decodeHandover(bytes)
   return decoded.ok
     ? { path, bytes, handover: decoded.value }

@@ -1,10 +1,12 @@
 /** Checks an HTTP API, and reads its tools from its OpenAPI document. */
+
 import { hash } from 'node:crypto'
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { asksForLogin, reasonOf } from '@rollcall/client'
+import { readInputFile } from '@rollcall/identity/node'
 import type { Api } from '@rollcall/serving/types'
 import { dialable, fittingTools, type Identity, publishable, wholeBytes } from '@rollcall/upstream'
-import { EXCESS, FILE_LIMITS } from '../sources/file-limits.ts'
+import { EXCESS, FILE_LIMITS, FILE_MIB_MAX } from '../sources/file-limits.ts'
 import type { OpenApi } from '../target.ts'
 import { checkHttp } from './check.ts'
 import { ANSWERS, failed, probe, resultOfStatus, shown } from './requests.ts'
@@ -126,7 +128,9 @@ const fromFile = async (path: string): Promise<Uint8Array | Detection> => {
   try {
     const stats = await stat(path)
     if (!stats.isFile()) return unread('is not a regular file')
-    return stats.size > FILE_LIMITS.fileBytesMax ? unread(`is ${EXCESS.fileBytesMax}`) : await readFile(path)
+    return stats.size > FILE_LIMITS.fileBytesMax
+      ? unread(`is ${EXCESS.fileBytesMax}`)
+      : readInputFile(path, FILE_MIB_MAX)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     return { ...unread(`cannot be read (${code})`), notes: [`openapi names the file ${path}`] }

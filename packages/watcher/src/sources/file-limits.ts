@@ -1,9 +1,12 @@
 /** Limits for the file of a watcher and for the files that `import` reads. docs/fleet.md states them. */
 
+import { damageIn } from '@rollcall/protocol'
+
 const MIB = 2 ** 20
+export const FILE_MIB_MAX = 64
 
 export const FILE_LIMITS = {
-  fileBytesMax: 64 * MIB,
+  fileBytesMax: FILE_MIB_MAX * MIB,
   /** A parser keeps a piece of a text for each line and escape, until the text ends. */
   linesMax: 3_000_000,
   depthMax: 100,
@@ -54,6 +57,7 @@ export class TextError extends Error {
       line++
       start = end + 1
     }
-    return `${file}:${line}:${this.offset - start + 1}: ${this.message}`
+    const damage = damageIn(text, line)
+    return `${file}:${line}:${this.offset - start + 1}: ${this.message}${damage ? `; ${damage}` : ''}`
   }
 }

@@ -1,12 +1,11 @@
 /** Reads the YAML file of a watcher. */
-import { readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { decodeText, encodingError, readTextFile } from '@rollcall/identity/node'
+import { readTextFile } from '@rollcall/identity/node'
 import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
 import { type Environment, UsageError } from '../input.ts'
 import { keyOf, type Target } from '../target.ts'
 import { BoundedYaml } from './bounded-yaml.ts'
-import { EXCESS, FILE_LIMITS, TextError } from './file-limits.ts'
+import { EXCESS, FILE_LIMITS, FILE_MIB_MAX, TextError } from './file-limits.ts'
 import { parseFileService } from './local-server.ts'
 import { ServiceError } from './service.ts'
 import { isCollection, isMapping, membersOf } from './yaml-scalars.ts'
@@ -27,14 +26,7 @@ export interface ServicesFile {
 }
 
 /** Like `readTextFile`, for files that may hold the tools of many servers or the history of an editor. */
-export const readLargeText = (path: string): string => {
-  const stats = statSync(path)
-  if (!stats.isFile()) return readTextFile(path)
-  if (stats.size > FILE_LIMITS.fileBytesMax) throw new UsageError(`${path} is ${EXCESS.fileBytesMax}`)
-  const text = decodeText(readFileSync(path))
-  if (text === undefined) throw encodingError(path)
-  return text
-}
+export const readLargeText = (path: string): string => readTextFile(path, FILE_MIB_MAX)
 
 /** @throws UsageError with line and column. */
 export const parseServices = (

@@ -1,8 +1,10 @@
 /** Finds the API server and the login where kubectl does: in KUBECONFIG, in ~/.kube/config, or in the pod. */
-import { existsSync, readFileSync } from 'node:fs'
+
+import { existsSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
+import { readInputFile } from '@rollcall/identity/node'
 import { type Json, type JsonObject, quoteText } from '@rollcall/protocol'
 import { type Environment, UsageError } from '../../input.ts'
 import { BoundedYaml } from '../bounded-yaml.ts'
@@ -49,7 +51,7 @@ export const findKubeconfig = (environment: Environment): Kubeconfig => {
 export const contentOf = ({ members, folder }: Section, name: string): Buffer | undefined => {
   const [data, path] = [members[`${name}-data`], members[name]]
   if (data) return Buffer.from(String(data), 'base64')
-  return path ? readFileSync(resolve(folder, String(path))) : undefined
+  return path ? readInputFile(resolve(folder, String(path))) : undefined
 }
 
 const readFile = (path: string): Section => {
