@@ -137,7 +137,7 @@ const FORMS = {
   vscode: { title: 'VS Code', file: '.vscode/mcp.json', table: 'servers', variable: ENV, entry: typed('http') },
   windsurf: {
     title: 'Windsurf',
-    file: '~/.codeium/windsurf/mcp_config.json',
+    file: '~/.config/devin/mcp_config.json, or ~/.codeium/windsurf/mcp_config.json in older versions',
     table: 'mcpServers',
     variable: ENV,
     entry: (serverUrl, headers) => ({ serverUrl, headers }),
@@ -226,3 +226,125 @@ export const tomlPairs = (members: object): readonly string[] =>
     if (value === undefined) return []
     return `${tomlKey(key)} = ${typeof value === 'object' && !Array.isArray(value) ? `{ ${tomlPairs(value).join(', ')} }` : JSON.stringify(value)}`
   })
+
+/** A place at which an editor looks for its servers or for its settings. */
+export interface Layer {
+  /**
+   * `own` is the person's file for all projects, and `settings` the folder of their other files. `project` is each folder from the
+   * working directory up to the top of its repository, and `parents` goes on to the root. `system` is the administrator's folder.
+   */
+  readonly in: 'own' | 'settings' | 'project' | 'parents' | 'system'
+  /** Below that folder. */
+  readonly file?: string
+  /** A variable of the environment that names another file. */
+  readonly variable?: string
+  /** The layer is the part of the file for one project, in its member `projects`. */
+  readonly isPerProject?: true
+  /** If it differs from the editor's usual one. */
+  readonly table?: string
+  /** If this file exists, the editor takes servers from no other. */
+  readonly isExclusive?: true
+  /** The list of `switches` that makes the editor pass over an entry of this layer. */
+  readonly unless?: string
+  /** The command that removes an entry. NAME stands for its name. */
+  readonly remove?: string
+}
+
+/** What an editor reads to decide which entry of a name it uses. */
+export interface EditorReading {
+  /** The strongest first. */
+  readonly layers: readonly Layer[]
+  /** It joins the members of all entries of a name. Other editors take the strongest entry as a whole. */
+  readonly merges?: true
+  /** It takes neither comments nor trailing commas. */
+  readonly isStrictJson?: true
+  readonly system?: { readonly linux: string; readonly darwin: string; readonly win32: string }
+  /** Lists of servers that turn the others off (`only`) or themselves (`never`), and the places that can have them. */
+  readonly switches?: { readonly in: readonly Layer[]; readonly never: readonly string[]; readonly only: string }
+}
+
+const OWN: Layer = { in: 'own' }
+const inProject = (...files: readonly string[]): readonly Layer[] => files.map((file) => ({ in: 'project', file }))
+const projectFirst = (...files: readonly string[]): EditorReading => ({ layers: [...inProject(...files), OWN] })
+
+const GEMINI_LAYERS: readonly Layer[] = [
+  { in: 'system', file: 'settings.json', variable: 'GEMINI_CLI_SYSTEM_SETTINGS_PATH' },
+  { in: 'project', file: '.gemini/settings.json' },
+  OWN,
+]
+
+export const EDITOR_READINGS: Readonly<Record<EditorName, EditorReading>> = {
+  'amazon-q': projectFirst('.amazonq/default.json', '.amazonq/mcp.json'),
+  'claude-code': {
+    layers: [
+      { in: 'system', file: 'managed-mcp.json', isExclusive: true },
+      { in: 'own', isPerProject: true, remove: 'claude mcp remove NAME --scope local' },
+      {
+        in: 'parents',
+        file: '.mcp.json',
+        unless: 'disabledMcpjsonServers',
+        remove: 'claude mcp remove NAME --scope project',
+      },
+      OWN,
+    ],
+    isStrictJson: true,
+    system: {
+      linux: '/etc/claude-code',
+      darwin: '/Library/Application Support/ClaudeCode',
+      win32: 'C:\\Program Files\\ClaudeCode',
+    },
+    switches: {
+      in: [
+        { in: 'system', file: 'managed-settings.json' },
+        ...inProject('.claude/settings.local.json', '.claude/settings.json'),
+        { in: 'settings', file: 'settings.json' },
+        { in: 'own', isPerProject: true },
+      ],
+      never: ['disabledMcpServers', 'deniedMcpServers'],
+      only: 'allowedMcpServers',
+    },
+  },
+  'claude-desktop': { layers: [OWN] },
+  codex: {
+    layers: [
+      { in: 'system', file: 'managed_config.toml' },
+      { in: 'project', file: '.codex/config.toml' },
+      OWN,
+      { in: 'system', file: 'config.toml' },
+    ],
+    merges: true,
+    system: { linux: '/etc/codex', darwin: '/etc/codex', win32: 'C:\\ProgramData\\OpenAI\\Codex' },
+  },
+  cursor: projectFirst('.cursor/mcp.json'),
+  gemini: {
+    layers: GEMINI_LAYERS,
+    system: {
+      linux: '/etc/gemini-cli',
+      darwin: '/Library/Application Support/GeminiCli',
+      win32: 'C:\\ProgramData\\gemini-cli',
+    },
+    switches: { in: GEMINI_LAYERS, never: ['mcp.excluded'], only: 'mcp.allowed' },
+  },
+  kiro: projectFirst('.kiro/settings/mcp.json'),
+  opencode: {
+    layers: [
+      { in: 'system', file: 'opencode.jsonc' },
+      { in: 'system', file: 'opencode.json' },
+      ...inProject('.opencode/opencode.jsonc', '.opencode/opencode.json', 'opencode.jsonc', 'opencode.json'),
+      { in: 'settings', variable: 'OPENCODE_CONFIG' },
+      OWN,
+    ],
+    merges: true,
+    system: {
+      linux: '/etc/opencode',
+      darwin: '/Library/Application Support/opencode',
+      win32: 'C:\\ProgramData\\opencode',
+    },
+  },
+  roo: projectFirst('.roo/mcp.json'),
+  vscode: {
+    layers: [...inProject('.vscode/mcp.json'), { in: 'project', file: '.mcp.json', table: 'mcpServers' }, OWN],
+  },
+  windsurf: projectFirst('.devin/mcp_config.json'),
+  zed: projectFirst('.zed/settings.json'),
+}

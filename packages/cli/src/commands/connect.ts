@@ -1,14 +1,9 @@
 /** `rollcall connect`: prints the entry with which an editor reaches the tools of a cluster, or writes one into its file. */
 
+import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
-import {
-  CLUSTER_TOKEN_PREFIX,
-  formatSelection,
-  nearestName,
-  objectAt,
-  quoteText,
-  type Selection,
-} from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, formatSelection, objectAt, quoteText, type Selection } from '@rollcall/protocol'
 import {
   type Access,
   EDITOR_NAMES,
@@ -21,9 +16,11 @@ import {
   mcpUrlOf,
   serviceUrlOf,
 } from '@rollcall/utils/editors'
-import { Argument, type Command, InvalidArgumentError } from 'commander'
+import { Argument, type Command } from 'commander'
 import { ownCommandLine } from '../bridge/own-command.ts'
 import { checkSelection } from '../connect/check-selection.ts'
+import { installationOf, parseEditor } from '../connect/editor-argument.ts'
+import type { Installation } from '../connect/layers.ts'
 import type { Wanted } from '../connect/write.ts'
 import { mayOnlyCall } from '../credentials/own-token.ts'
 import { toolsOption } from '../credentials/token-options.ts'
@@ -35,6 +32,7 @@ import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 
 interface Options {
   readonly write?: true
+  readonly file?: string
   readonly tools?: Selection
 }
 
@@ -42,24 +40,6 @@ const WITH_WRITE = 'With --write, this command sets the editor up for you, with 
 
 const ONE_NODE =
   'If the cluster has more nodes, repeat this with --registry URL for each, so that the editor goes on when one fails.'
-
-const OTHER_NAMES: Readonly<Record<string, EditorName>> = {
-  code: 'vscode',
-  'vs-code': 'vscode',
-  'gemini-cli': 'gemini',
-  'roo-code': 'roo',
-}
-
-const parseEditor = (text: string): EditorName => {
-  const word = text
-    .trim()
-    .toLowerCase()
-    .replace(/[\s_]+/g, '-')
-  const editor = EDITOR_NAMES.find((name) => name === word) ?? new Map(Object.entries(OTHER_NAMES)).get(word)
-  if (editor !== undefined) return editor
-  const meant = nearestName(word, EDITOR_NAMES)
-  throw new InvalidArgumentError(`${meant ? `Did you mean ${meant}? ` : ''}Expected one of ${EDITOR_NAMES.join(', ')}.`)
-}
 
 export const connect = (command: Command) => {
   command
@@ -71,14 +51,16 @@ export const connect = (command: Command) => {
       '--write',
       'add an entry for `rollcall mcp` to your own file of the editor, which then uses your login or token',
     )
+    .option('--file <path>', 'with --write: change this file of the editor, such as that of a profile')
   return async (
     given: Context,
     editor: EditorName,
     names: readonly string[],
-    { write, tools }: Options,
+    { write, file, tools }: Options,
   ): Promise<undefined> => {
     if (names.length > 0 && tools)
       throw new UsageError('name services or use --tools, not both; --tools also takes whole services.')
+    if (file !== undefined && !write) throw new UsageError('--file needs --write.')
     const selection = tools && formatSelection(tools)
     given.forgoAdminToken()
     const context = write ? atLastLogin(given) : given
@@ -88,7 +70,7 @@ export const connect = (command: Command) => {
     const services = named(await Promise.all(names.map((name) => findOffered(context, name, access))))
     const selected = selection && (await context.progress('checking the selection', checkSelection(context, selection)))
     if (selected) context.note(`The selection has these tools now: ${selected.join(', ')}`)
-    if (write) return addEntries(context, editor, wantedOf(services, selection), access)
+    if (write) return addEntries(context, installationOf(context, editor, file), wantedOf(services, selection), access)
     const servers: readonly EditorServer[] =
       services.length === 0
         ? [{ name: 'rollcall', url: mcpUrlOf(node, selection) }]
@@ -119,13 +101,20 @@ const wantedOf = (services: readonly Named[], selection: string | undefined): re
 
 const addEntries = async (
   context: Context,
-  editor: EditorName,
+  installation: Installation,
   wanted: readonly Wanted[],
   { by }: Access,
 ): Promise<undefined> => {
   // Imported on demand: other commands start faster without the parsers.
   const { writeEntries } = await import('../connect/write.ts')
-  const { file, entries, tokenFile, note } = writeEntries(context, editor, wanted)
+  const { editor, file } = installation
+  const { title } = EDITORS[editor]
+  const isNewFolder = !existsSync(dirname(file))
+  const { entries, tokenFile, note } = writeEntries(context, installation, wanted)
+  await requireInForce(
+    installation,
+    wanted.map(({ name }) => name),
+  )
   const [{ registries }, login] = [context, context.login?.saved()]
   const hasNodeToken = registries.urls.some((url) => context.nodeToken(url) !== undefined)
   const credential = tokenFile
@@ -135,6 +124,7 @@ const addEntries = async (
       : hasNodeToken
         ? 'with the token that the node saves on this machine'
         : 'without a login'
+  const condition = file === installationOf(context, editor, undefined).file ? '' : ' if it reads that file'
   const missing =
     by === 'login'
       ? `log in before you start it: \`${ownCommandLine(['login'], registries)}\``
@@ -146,11 +136,32 @@ const addEntries = async (
       ...entries.map(({ name, change }) =>
         change === 'unchanged' ? `${file} already has the entry ${name}` : `${change} the entry ${name} in ${file}`,
       ),
-      `${EDITORS[editor].title} reaches ${registries.urls.join(', ')} ${credential}; restart it if it is running`,
+      `${title} reaches ${registries.urls.join(', ')} ${credential}${condition}; restart it if it is running`,
     ],
-    notes: [...(note ? [note] : []), ...(registries.urls.length === 1 ? [ONE_NODE] : [])],
+    notes: [
+      ...(note ? [note] : []),
+      ...(isNewFolder
+        ? [`${dirname(file)} did not exist. If ${title} keeps its servers elsewhere, name that file with --file.`]
+        : []),
+      ...(registries.urls.length === 1 ? [ONE_NODE] : []),
+    ],
   })
   if (tokenFile === undefined && !login?.ok && !hasNodeToken) context.warn(missing)
+}
+
+/** The new entries stay, so that they count as soon as the person has removed what is in their way. @throws CommandError */
+const requireInForce = async (installation: Installation, names: readonly string[]): Promise<void> => {
+  const { obstaclesTo } = await import('../connect/in-force.ts')
+  const obstacles = obstaclesTo(installation, names)
+  if (obstacles.length === 0) return
+  const { editor, file } = installation
+  const steps = obstacles.map(({ cause, remedy }, at) => `(${at + 1}) ${cause}; ${remedy}.`)
+  throw new CommandError({
+    code: 'not_in_force',
+    exit: EXIT.failed,
+    message: `${names.join(', ')} is now in ${file}, but ${EDITORS[editor].title} may not use it: ${steps.join(' ')}`,
+    details: { file, obstacles },
+  })
 }
 
 /** Who has a token of the cluster may have no account at its issuer. */

@@ -1,28 +1,37 @@
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
 import type { KeyPair } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, fail, parseEntityId } from '@rollcall/protocol'
+import type { EditorName } from '@rollcall/utils/editors'
 import type { Command } from 'commander'
+import { installationOf, parseEditor } from '../connect/editor-argument.ts'
+import type { Installation } from '../connect/layers.ts'
 import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
 import { healthIn } from '../output/health.ts'
 import type { Context } from '../program/context.ts'
-import { EXIT, LocalError } from '../program/failure.ts'
+import { EXIT, LocalError, UsageError } from '../program/failure.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed } from '../remote/find-service.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {
   command
-    .description('find out why a service is not healthy')
+    .description('find out why a service is not healthy, or why an editor does not use rollcall')
     .argument('[service]', SERVICE_OR_OWN)
     .option(
       '--take-over',
       'send a heartbeat even if the instance is healthy; this ends the session of its running process',
     )
+    .option('--editor <editor>', 'check only that this editor uses the entries of `connect --write`', parseEditor)
+    .option('--file <path>', 'with --editor: the file that you have named for `connect --write`')
   return async (
     context: Context,
     text: string | undefined,
-    options: { readonly takeOver?: boolean },
+    options: { readonly takeOver?: boolean; readonly editor?: EditorName; readonly file?: string },
   ): Promise<number> => {
+    const { editor, file } = options
+    if (editor !== undefined && text !== undefined) throw new UsageError('name a service or use --editor, not both.')
+    if (editor !== undefined) return diagnoseEditor(context, installationOf(context, editor, file))
+    if (file !== undefined) throw new UsageError('--file needs --editor.')
     const key = await keyIfAny(context)
     const registry = context.registries.urls[0] ?? ''
     const own = key === undefined ? undefined : entityIdOf('agent', key.publicKey)
@@ -57,6 +66,22 @@ export const doctor = (command: Command) => {
       )
     return first?.result === 'fail' ? first.exit : EXIT.ok
   }
+}
+
+const diagnoseEditor = async (context: Context, installation: Installation): Promise<number> => {
+  // Imported on demand: other commands start faster without the parsers.
+  const { checkEditor } = await import('../doctor/editor.ts')
+  const results = checkEditor(installation).map((finding): CheckResult => ({ name: 'editor', ...finding }))
+  const first = results.find(({ result }) => result === 'fail')
+  context.result({
+    json: { ok: first === undefined, rungs: results.map(resultJson) },
+    quiet: [first?.name ?? 'ok'],
+    human: [
+      ...results.flatMap((result) => linesOf(context, result)),
+      summary(context, { first, skipped: 0, isHealthy: false }),
+    ],
+  })
+  return first === undefined ? EXIT.ok : EXIT.failed
 }
 
 /** Returns undefined if the node cannot answer now. The checks then report why. */

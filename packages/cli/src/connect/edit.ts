@@ -1,7 +1,7 @@
 /** Changes one entry in the text of an editor's file, and leaves every other character as it is. */
 import { isDeepStrictEqual } from 'node:util'
 import { isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
-import { tomlKey, tomlPairs } from '@rollcall/utils/editors'
+import { EDITORS, tomlKey, tomlPairs } from '@rollcall/utils/editors'
 import { applyEdits, findNodeAtLocation, modify, parseTree } from 'jsonc-parser'
 import * as toml from 'smol-toml'
 import { firstValueIn, hasNoValue, parseJson, parseToml } from '../import/syntax.ts'
@@ -16,7 +16,8 @@ export interface EditorFile {
 
 type Path = readonly [table: string, name: string]
 
-const isToml = ({ path }: EditorFile): boolean => path.endsWith('.toml')
+export const isTomlTable = (table: string): boolean => table === EDITORS.codex.table
+const isToml = ({ table }: EditorFile): boolean => isTomlTable(table)
 /** No setting of an editor spans more. */
 const STATEMENT_LINES_MAX = 2_000
 

@@ -1,18 +1,19 @@
 /** `rollcall connect --write`: adds entries that start `rollcall mcp` to the person's own file of an editor. */
 import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
-import { accessSync, constants, lstatSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { reasonOf } from '@rollcall/client'
-import { writeUserFile } from '@rollcall/identity/node'
+import { makeUserFolder, readInputFile, writeUserFile } from '@rollcall/identity/node'
 import { type JsonObject, objectAt, withoutTeamKey } from '@rollcall/protocol'
 import { EDITORS, type EditorName, serviceUrlOf } from '@rollcall/utils/editors'
+import { FILE_MIB_MAX } from '@rollcall/watcher/file'
 import { clusterOptions, ownNode, ownScript } from '../bridge/own-command.ts'
 import { type Environment, homeOf } from '../local/home.ts'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { contentOf, type EditorFile, withEntry, withSetting } from './edit.ts'
-import { ownFileOf, programMembers, REACHING, variablesMemberOf } from './own-files.ts'
+import type { Installation } from './layers.ts'
+import { programMembers, REACHING, variablesMemberOf } from './own-files.ts'
 
 export interface Wanted {
   /** Of the entry. */
@@ -24,7 +25,6 @@ export interface Wanted {
 }
 
 export interface Written {
-  readonly file: string
   readonly entries: readonly { readonly name: string; readonly change: 'added' | 'changed' | 'unchanged' }[]
   /** The file from which the entries read a token. Without one, they use the login. */
   readonly tokenFile: string | undefined
@@ -32,7 +32,6 @@ export interface Written {
   readonly note: string | undefined
 }
 
-const OWNER_ONLY = 0o600
 const BYTE_ORDER_MARK = /^\uFEFF/
 /** The command may need these to reach a node, and many editors start a server without the variables of the shell. */
 const NETWORK_VARIABLE = /^(?:NODE_EXTRA_CA_CERTS|NODE_USE_SYSTEM_CA|(?:HTTPS?|NO)_PROXY)$/i
@@ -44,12 +43,16 @@ const CODEX_WAIT = { name: 'mcp_optional_startup_grace_ms', ms: 5_000 }
 const CODEX_NOTE = `Also set ${CODEX_WAIT.name}, so that Codex waits up to ${CODEX_WAIT.ms / 1_000} s for its servers to start.`
 
 /** @throws UsageError or CommandError, and has then changed no file of the editor. */
-export const writeEntries = (context: Context, editor: EditorName, wanted: readonly Wanted[]): Written => {
-  const [path, token] = [ownFileOf(editor, context.environment), context.token]
+export const writeEntries = (
+  context: Context,
+  { editor, file: path }: Installation,
+  wanted: readonly Wanted[],
+): Written => {
+  const { token } = context
   const tokenFile = token && resolve(context.tokenFile?.path ?? savedTokenPath(context))
   const options = [...clusterOptions(context.registries), ...(tokenFile ? ['--token-file', tokenFile] : [])]
   try {
-    const { text, target, mode } = read(path)
+    const text = read(path)
     let file: EditorFile = { path, text: text.replace(BYTE_ORDER_MARK, ''), table: EDITORS[editor].table }
     const dropped: string[] = []
     const entries = wanted.map(({ name, service, selection }): Written['entries'][number] => {
@@ -68,17 +71,20 @@ export const writeEntries = (context: Context, editor: EditorName, wanted: reado
       return { name, change: old === undefined ? 'added' : file.text === before ? 'unchanged' : 'changed' }
     })
     if (token && tokenFile && context.tokenFile === undefined)
-      write(tokenFile, `${withoutTeamKey(token)}\n`, OWNER_ONLY)
+      write(tokenFile, `${withoutTeamKey(token)}\n`, { isSecret: true })
     const edited = editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
     const whole = (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited
-    if (whole !== text) write(target, whole, mode)
+    if (whole !== text) write(path, whole, { isPrivate: true })
     for (const name of dropped)
       context.warn(
         `the entry ${name} had a selection, and now has all tools that you may use; to limit it again, add --tools`,
       )
-    return { file: path, entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
+    return { entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
   } catch (cause) {
-    const reason = cause instanceof UsageError ? cause.message : `cannot change ${path}: ${reasonOf(cause)}`
+    const reason =
+      cause instanceof UsageError
+        ? cause.message
+        : `cannot change ${path}: ${cause instanceof Error ? cause.message : cause}`
     throw new CommandError({
       code: 'not_written',
       exit: EXIT.failed,
@@ -129,17 +135,17 @@ const savedTokenPath = ({ environment, registries: { context, urls } }: Context)
   return join(homeOf(environment), '.rollcall', `editor-${name}.token`)
 }
 
-/** People link such files to a repository of their settings, so the change goes to the target of a link. */
-const read = (path: string): { readonly text: string; readonly target: string; readonly mode: number } => {
-  if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return { text: '', target: path, mode: OWNER_ONLY }
-  const target = realpathSync(path)
-  accessSync(target, constants.R_OK | constants.W_OK)
-  const bytes = readFileSync(target)
+/** Unlike `readTextFile`, it keeps the line ends and the byte order mark, which the new text must have too. */
+const read = (path: string): string => {
+  if (!existsSync(path)) return ''
+  // A file that is read-only is managed by something else, such as Nix.
+  accessSync(path, constants.W_OK)
+  const bytes = readInputFile(path, FILE_MIB_MAX)
   if (!isUtf8(bytes) || bytes.includes(0)) throw new UsageError(`${path} is not in UTF-8; save it in that encoding`)
-  return { text: bytes.toString(), target, mode: statSync(target).mode & 0o777 }
+  return bytes.toString()
 }
 
-const write = (path: string, text: string, mode: number): void => {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  writeUserFile(path, text, { isPrivate: mode === OWNER_ONLY })
+const write: typeof writeUserFile = (path, text, options) => {
+  makeUserFolder(dirname(path))
+  writeUserFile(path, text, options)
 }

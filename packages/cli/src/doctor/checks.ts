@@ -21,6 +21,7 @@ export const CHECKS = [
   'key',
   'cluster',
   'secrets',
+  'editor',
   ...STEP_NAMES,
 ] as const
 export type CheckName = (typeof CHECKS)[number]

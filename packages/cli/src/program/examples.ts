@@ -95,7 +95,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   watch: ['rollcall watch', 'rollcall watch --entity weather'],
   can: ['rollcall can support payments/ledger:refund', 'rollcall can payments/ledger'],
   resolve: ['rollcall resolve shop/checkout'],
-  doctor: ['rollcall doctor shop/checkout'],
+  doctor: ['rollcall doctor shop/checkout', 'rollcall doctor --editor claude-code'],
   remove: ['rollcall remove weather --data ./data', 'rollcall remove --unused --older-than 2h --data ./data'],
   ban: ['rollcall ban weather --data ./data'],
   backup: ['rollcall backup node-a.backup --data ./data'],
