@@ -15,6 +15,7 @@ import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { BY_HAND } from '../../../packages/calls/test/nodes/support/servers.ts'
 import { atBuiltDesk } from '../../../packages/cli/test/command.ts'
 import { freePort } from '../../e2e/support/free-port.ts'
+import { afterEarlierWays } from './earlier.ts'
 import { HOSTS, runEditor, write } from './hosts.ts'
 import { scriptedModel } from './model.ts'
 import { LOAD, throughOutages } from './outages.ts'
@@ -41,6 +42,7 @@ export const editors = async ({ say }) => {
   }
   await throughOutages({ check, model, PATH: `${folder}:${process.env.PATH}` })
   await withSelection({ check, model, PATH: `${folder}:${process.env.PATH}` })
+  await afterEarlierWays({ check, model, say, PATH: `${folder}:${process.env.PATH}` })
   await atBuiltDesk(async (desk) => {
     const shop = desk.path('shop')
     write(join(shop, '.mcp.copy.json'), { mcpServers: { invoices: BY_HAND } })
