@@ -18,7 +18,7 @@ test('ticks last through searches, pages and a reload, and their address lists e
     { name: 'ledger', url: ledger.url, callable: true },
     { name: 'desk', url: desk.url, callable: ['find ticket #', 'close_ticket', 'get_*'] },
   ])
-  await Promise.all(['ledger:get_balance', 'desk:close_ticket'].map(callable))
+  await Promise.all(['ledger:get_balance', 'desk:close_ticket'].map((id) => callable(id)))
   const browser = await launchBrowser()
   t.after(() => browser.close())
   const page = await browser.newPage({ bypassCSP: true })

@@ -15,7 +15,7 @@ const { cluster, b, support, watch, callable, atEnd } = await company()
 const { services, selection, five, results, breakTwo, close } = await threeServers('payments')
 atEnd(close)
 await watch(services)
-await Promise.all(['ledger:get_balance', 'desk:get_user', 'wiki:search'].map(callable))
+await Promise.all(['ledger:get_balance', 'desk:get_user', 'wiki:search'].map((id) => callable(id)))
 
 const url = `${b.url}/mcp?tools=${selection}`
 const example = await documented('docs/mcp.md', 'MCPToolset', {

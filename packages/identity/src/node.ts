@@ -14,5 +14,6 @@ export {
 } from './node-token.ts'
 export { renameWithRetries } from './rename.ts'
 export { strictEncoding } from './strict-encoding.ts'
+export { tokenTextOf } from './token-file.ts'
 export { makeUserFolder, writeUserFile } from './user-file.ts'
 export { syncFolder, writeSecretFile } from './whole-file.ts'

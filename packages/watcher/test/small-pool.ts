@@ -15,6 +15,7 @@ export const smallPool = async (command = SMALL_SERVER, options = {}, members = 
   const calls = new ServedInstance(
     { clock, defaults: { drainMs: 0 } },
     {
+      id: `zns:${'a'.repeat(32)}`,
       target: () => target,
       description: () => new Description(),
       observer: () => ({ localServer }),

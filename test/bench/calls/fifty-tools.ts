@@ -1,5 +1,6 @@
-/** A server of the official SDK with sessions and 50 tools of a usual size. Its argument is the port. */
-import { Server } from '@modelcontextprotocol/server'
+/** A server of the official SDK with sessions and 50 tools of a usual size. Its arguments are the port, and `usual` or `lean`. */
+import { McpServer, Server } from '@modelcontextprotocol/server'
+import { z } from 'zod'
 import { httpWorkshop } from '../../../packages/calls/test/nodes/support/servers.ts'
 
 const tools = Array.from({ length: 50 }, (_, at) => ({
@@ -16,11 +17,19 @@ const tools = Array.from({ length: 50 }, (_, at) => ({
   },
 }))
 
-/** It answers with a finished list. The usual `McpServer` converts its schemas for each request, and is slower. */
-const makeServer = () => {
+/** As the SDK's manual shows it. */
+const usual = () => {
+  const server = new McpServer({ name: 'fifty', version: '1' })
+  for (const { name, description, inputSchema } of tools)
+    server.registerTool(name, { description, inputSchema: z.fromJSONSchema(inputSchema) }, () => ({ content: [] }))
+  return server
+}
+
+/** It answers with a finished list, so no server of the SDK is faster. */
+const lean = () => {
   const server = new Server({ name: 'fifty', version: '1' }, { capabilities: { tools: {} } })
   server.setRequestHandler('tools/list', () => ({ tools }))
   return server
 }
 
-await httpWorkshop({ port: Number(process.argv[2]), makeServer })
+await httpWorkshop({ port: Number(process.argv[2]), makeServer: { usual, lean }[process.argv[3]] })

@@ -10,9 +10,11 @@ const SERVER = fileURLToPath(new URL('fifty-tools.ts', import.meta.url))
 
 export const selection = ({ quick }) =>
   onStage(1, [], async ({ urls, mint, program, watch }) => {
-    const port = await freePort()
-    program([SERVER, String(port)])
-    const direct = `http://127.0.0.1:${port}/mcp`
+    const [direct, lean] = await Array.fromAsync(['usual', 'lean'], async (kind) => {
+      const port = await freePort()
+      program([SERVER, String(port), kind])
+      return `http://127.0.0.1:${port}/mcp`
+    })
     watch(
       'east',
       Array.from({ length: 20 }, (_, at) => ({ name: `server-${at}`, url: `${direct}?copy=${at}` })),
@@ -37,10 +39,7 @@ export const selection = ({ quick }) =>
     }
     const figures = []
     for (const [how, connect] of Object.entries(clients)) {
-      const [sides, times] = [
-        [await connect(selected), await connect(direct)],
-        [[], []],
-      ]
+      const [sides, times] = [await Array.fromAsync([selected, direct, lean], connect), [[], [], []]]
       for (let round = 0; round < (quick ? 200 : 1_000); round++)
         for (const [at, { list }] of sides.entries()) {
           const startMs = performance.now()
@@ -48,10 +47,11 @@ export const selection = ({ quick }) =>
           times[at].push(performance.now() - startMs)
         }
       for (const { close } of sides) await close?.()
-      const [own, other] = times.map((all) => quantile(all, 0.5))
+      const [own, other, least] = times.map((all) => quantile(all, 0.5))
       figures.push(
         { what: `the selection, ${how}`, value: own, unit: 'ms', goal: { is: 'at most', value: other } },
         { what: `one server directly, ${how}`, value: other, unit: 'ms', ratio: other / own },
+        { what: `one with a finished list, ${how}`, value: least, unit: 'ms', ratio: least / own },
       )
     }
     return figures

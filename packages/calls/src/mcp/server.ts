@@ -59,7 +59,7 @@ const lackIn = ({ unmatched }: SelectedTools): string | undefined =>
     : `These items of the selection match no tool that you may use now: ${unmatched.join(', ')}`
 
 const greetingFor = ({ tools, caller, selected }: Asker): JsonObject => ({
-  capabilities: { tools: { listChanged: true }, resources: {} },
+  capabilities: { tools: { listChanged: selected !== undefined }, resources: {} },
   instructions: selected === undefined ? tools.instructions(caller) : lackIn(selected),
 })
 

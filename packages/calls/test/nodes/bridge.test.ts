@@ -25,7 +25,7 @@ const { cluster, a, b, mint, payments, support, callable, server, byHand, watch,
 atEnd(issuer.close)
 const [shop, modern, notes] = [await server(), await server({ hasSessions: false }), await byHand()]
 await watch(Object.entries({ shop, modern, notes }).map(([name, { url }]) => ({ name, url, callable: true })))
-await Promise.all(['shop:echo', 'modern:echo', 'notes:about'].map(callable))
+await Promise.all(['shop:echo', 'modern:echo', 'notes:about'].map((id) => callable(id)))
 
 const at = (...urls) => urls.flatMap((url) => ['--registry', url])
 const open = (t, words, options) => bridged(t, words, { env: { ROLLCALL_TOKEN: support }, ...options })

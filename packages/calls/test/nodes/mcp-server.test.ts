@@ -28,7 +28,7 @@ const libraryServer = () => {
   const mcp = new McpServer(model.client.getServerVersion(), { instructions: model.client.getInstructions() })
   const inputSchema = z.strictObject({ id: z.string(), arguments: z.unknown().optional() })
   mcp.registerTool('call_tool', { inputSchema }, () => ++libraryCalls && echoed)
-  mcp.server.registerCapabilities({ resources: {} })
+  mcp.server.registerCapabilities({ resources: {}, tools: { listChanged: false } })
   mcp.server.setRequestHandler('tools/list', () => ({ tools }))
   mcp.server.setRequestHandler('resources/list', () => ({ resources: [] }))
   mcp.server.setRequestHandler('resources/templates/list', () => ({ resourceTemplates: [] }))
