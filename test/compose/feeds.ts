@@ -3,7 +3,8 @@
  * polling would miss.
  */
 
-import { RollcallClient, type TransitionEvent } from '@rollcall/client'
+import type { TransitionEvent } from '@rollcall/client'
+import { allEvents } from '../e2e/support/all-events.ts'
 import type { NodeName } from './nodes.ts'
 
 interface Transition {
@@ -46,11 +47,7 @@ export class Feeds {
   }
 
   async #follow(node: NodeName, url: string): Promise<void> {
-    // A short backoff, to reconnect as soon as a restarted node is ready.
-    const random = { next: () => 0.05, bytes: (length: number) => new Uint8Array(length) }
-    const client = new RollcallClient({ registries: [url], random })
-    // An unknown cursor makes the node send a gap event and then all stored events.
-    for await (const event of client.watch({ since: '0-0', signal: this.#ends.signal })) {
+    for await (const event of allEvents(url, this.#ends.signal)) {
       if (event.type === 'inactive') this.#fallen.push(transitionOf(node, event))
     }
   }

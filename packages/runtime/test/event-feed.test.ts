@@ -32,7 +32,7 @@ test('past events are delivered in pages, followed by those that occur meanwhile
 
 test('a gap event replaces past events that the buffer no longer holds', () => {
   const { feed } = feedOf(1_000)
-  for (const since of ['7-0', '7-x']) {
+  for (const since of ['7-0', '7-x', '0-0']) {
     const received: RegistryEvent[] = []
     feed.subscribe({ since, listener: (event) => received.push(event) })
     assert.deepEqual([received[0]?.type, received[0]?.cursor, received[1]?.cursor], ['gap', '7-500', '7-501'])

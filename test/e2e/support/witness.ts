@@ -2,8 +2,10 @@
  * Follows the event stream of every node, also through restarts. An event shows a status that lasted a millisecond, which
  * polling would miss.
  */
+
 import assert from 'node:assert/strict'
-import { RollcallClient, type TransitionEvent } from '@rollcall/client'
+import type { TransitionEvent } from '@rollcall/client'
+import { allEvents } from './all-events.ts'
 import type { NodeProcess } from './node-process.ts'
 
 export interface Seen {
@@ -49,13 +51,9 @@ export class Witness {
   }
 
   async #follow(node: NodeProcess): Promise<void> {
-    // A short backoff, to reconnect as soon as a restarted node is ready.
-    const random = { next: () => 0.05, bytes: (length: number) => new Uint8Array(length) }
-    const client = new RollcallClient({ registries: [node.url], random })
-    // An unknown cursor makes the node send a gap event and then all stored events.
-    for await (const event of client.watch({ since: '0-0', signal: this.#ends.signal })) {
+    for await (const event of allEvents(node.url, this.#ends.signal)) {
       // A suspicion is no transition, and a busy machine can cause one.
-      if (!['gap', 'suspect', 'recovered'].includes(event.type)) this.seen.push(seen(node.name, event))
+      if (!['suspect', 'recovered'].includes(event.type)) this.seen.push(seen(node.name, event))
     }
   }
 }

@@ -60,11 +60,11 @@ export class EventFeed {
     }
   }
 
-  /** Returns the number of the event after a cursor, or undefined for a cursor of another process. Any other text precedes all events. */
+  /** Returns the number of the event after a cursor, or undefined for a cursor of another process. `0-0` and any other text precede all events. */
   #after(cursor: string): number | undefined {
     const [run, digits] = cursor.split('-')
     const number = Number(digits)
-    if (!Number.isInteger(number)) return 0
+    if (!Number.isInteger(number) || cursor === '0-0') return 0
     return run === this.#run && number < this.#next ? number + 1 : undefined
   }
 
