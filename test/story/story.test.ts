@@ -377,7 +377,7 @@ test('the story', async (t) => {
     await agree()
   })
 
-  await t.test('10. a long task with a question outlives its entry node, but not its instance', async () => {
+  await t.test('10. a long task with a question outlives its entry node, and no replica starts it again', async () => {
     const translators = [await startAgent(), await startAgent({ version: '0.3' })]
     for (const { close } of translators) t.after(close)
     for (const { url } of translators)
@@ -413,7 +413,7 @@ test('the story', async (t) => {
       answers.unshift(text)
       return !text.startsWith('The task is still running.')
     })
-    assert.match(answers[0], /^task_lost: .*not started again/)
+    assert.match(answers[0], /^agent_offline: the instance that has the task does not answer/)
     assert.deepEqual(spare.ran, [])
     const interpreter = await startAgent({
       version: '0.3',

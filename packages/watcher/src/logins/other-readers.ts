@@ -26,7 +26,7 @@ export const withToolsOfOthers = async (
   logins: ServerLogins,
   signal: AbortSignal,
 ): Promise<Detection> => {
-  if (found.tools === undefined || found.kind !== 'mcp') return found
+  if (found.tools === undefined || found.agent !== undefined || found.kind === 'http') return found
   const tools = new Map(found.tools.map((tool) => [tool.name, tool]))
   let left = AT_ONCE
   for (const credential of logins.readers().slice(1)) {
