@@ -1,4 +1,5 @@
 /** Runs every program of docs/client.md against real nodes. */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,7 +7,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { repoRoot } from '../../../scripts/repo.ts'
-import { withAddresses } from './example-agent.ts'
+import { installPackage, withAddresses } from './example-agent.ts'
 import { Cluster } from './node-process.ts'
 import { within } from './wait.ts'
 
@@ -34,6 +35,7 @@ export const testClientPrograms = (page: string): void => {
     // The folder is inside the checkout so that module resolution finds the packages.
     await mkdir(join(repoRoot, '.data'), { recursive: true })
     folder = await mkdtemp(join(repoRoot, '.data/docs-'))
+    await installPackage(folder)
   })
 
   after(async () => {
