@@ -116,7 +116,9 @@ export const readHandover = async (path: string): Promise<Found | undefined> => 
   if (file === undefined) return undefined
   if (!file.isFile() || file.size > HANDOVER_BYTES_MAX)
     return unusable(file.isFile() ? 'it is too large' : 'it is no file')
-  const bytes = await Promise.try(() => readInputFile(path)).catch(({ message }) => unusable(message))
+  const bytes = await Promise.try(() => readInputFile(path, HANDOVER_BYTES_MAX / 2 ** 20)).catch(({ message }) =>
+    unusable(message),
+  )
   const decoded = await decodeHandover(bytes)
   return decoded.ok
     ? { path, bytes, handover: decoded.value }
