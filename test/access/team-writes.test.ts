@@ -18,7 +18,7 @@ const idOf = (signer) => entityIdOf('agent', signer.publicKey)
 const NOT_OF_A_TEAM = {
   search: /^(?:POST \/v1\/search|POST \/ard\/\w+|(?:POST|DELETE) \/mcp(?:\/:team\/:name)?|POST \/v1\/links\/search)$/,
   byTokenAlone:
-    /^(?:POST \/v1\/(?:calls(?:\/restart|\/diagnosis)?|rules|approvals|login\/refusals)|PUT \/v1\/(?:approvals\/required|rules\/admins))$/,
+    /^(?:POST \/v1\/(?:calls(?:\/restart|\/diagnosis)?|tasks(?:\/answer|\/cancel)?|rules|approvals|login\/refusals)|PUT \/v1\/(?:approvals\/required|rules\/admins))$/,
   connections: /^(?:POST|DELETE) \/v1\/connections/,
   operator: /\/v1\/(?:admin\/|cluster\/|network\/peers|alerts\/test)/,
   unsupported: /^(?:POST \/v1\/handles\/:handle\/verify|PUT \/v1\/(?:agent|catalog)\/\*)$/,
