@@ -441,7 +441,7 @@ input()`),
     test(`cancels a call at ${how}`, async (t) => {
       const before = translator.canceled.length
       const running = start(t, program)
-      if (how === 'Ctrl-C') await running.printed(/working/).then(running.interrupt)
+      if (how === 'Ctrl-C') await running.printed(/working\n/).then(running.interrupt)
       await eventually('the cancellation', () => translator.canceled.length > before)
       running.goOn()
       assert.equal((await running.lines()).at(-1), 'True')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdtemp } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -10,6 +10,7 @@ import { DeveloperClient, generateSeed, nobleSigner, RollcallClient } from '@rol
 import { instanceKey, startInstance } from '@rollcall/client/node'
 import { Desk, Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { installPackage } from './support/example-agent.ts'
 import { Cluster, killWithThisProcess } from './support/node-process.ts'
 import { runPython, startPython, withoutPython } from './support/python-sources.ts'
 import { until } from './support/wait.ts'
@@ -51,6 +52,10 @@ test('instances of the command and both clients run, return after their expiry, 
   await output(['developer', 'register', '--name', 'Shop', '--handle', 'shop'])
   const secret = secretIn(await output(documented('service create')))
   const variables = { ROLLCALL_SERVICE: secret, ROLLCALL_REGISTRY_URL: cluster.node(0).url, HOME: desk.path('empty') }
+  // The folder is inside the checkout so that module resolution finds the libraries.
+  await mkdir(join(repoRoot, '.data'), { recursive: true })
+  const project = await mkdtemp(join(repoRoot, '.data/docs-'))
+  t.after(() => rm(project, { recursive: true, force: true }))
   const script = 'echo "$ROLLCALL_NAME [$ROLLCALL_SERVICE]"; exec sleep 600'
   const command = desk.start(
     [
@@ -67,8 +72,9 @@ test('instances of the command and both clients run, return after their expiry, 
     ],
     variables,
   )
+  await installPackage(project)
   const typescript = new Running(
-    spawn(process.execPath, ['--input-type=module', '-e', program('ts')], { cwd: repoRoot, env: variables }),
+    spawn(process.execPath, ['--input-type=module', '-e', program('ts')], { cwd: project, env: variables }),
   )
   const python = new Running(startPython(program('python'), variables))
   const all = [command, typescript, python]
