@@ -12,6 +12,7 @@ import {
   isStateless,
   type JsonObject,
   type McpMessage,
+  ownCapabilities,
   RPC_CODE,
   responseTo,
   type Tool,
@@ -19,6 +20,9 @@ import {
 import { instancesOf } from '../route-call.ts'
 import type { NodeFrame } from '../sending/frames.ts'
 import { toolsOf } from '../tool-id.ts'
+
+/** Whether the server has more than tools is not known before the login. */
+const CAPABILITIES = ownCapabilities((method) => /^(?:tools|subscriptions)\//.test(method))
 
 interface Asked {
   readonly caller: Principal
@@ -48,7 +52,7 @@ const resultFor = (registry: Registry, asked: Asked, refusal: Failure): JsonObje
   const wanted = params.protocolVersion
   return {
     protocolVersion: typeof wanted === 'string' && wanted < HANDSHAKE_VERSION ? wanted : HANDSHAKE_VERSION,
-    capabilities: { tools: { listChanged: true } },
+    capabilities: CAPABILITIES,
     serverInfo: { name: titleOf(asked.service), version: '' },
     // Without a tool to call, the model would never see the link.
     ...(permittedTools(registry, asked).length === 0 && { instructions: refusal.message }),

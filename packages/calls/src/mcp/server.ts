@@ -11,6 +11,7 @@ import {
   type JsonObject,
   MCP_META,
   objectAt,
+  ownCapabilities,
   RPC_CODE,
   responseTo,
   STATELESS_VERSION,
@@ -59,7 +60,10 @@ const lackIn = ({ unmatched }: SelectedTools): string | undefined =>
     : `These items of the selection match no tool that you may use now: ${unmatched.join(', ')}`
 
 const greetingFor = ({ tools, caller, selected }: Asker): JsonObject => ({
-  capabilities: { tools: { listChanged: selected !== undefined }, resources: {} },
+  // Only the list of a selection changes. Its route holds that stream.
+  capabilities: ownCapabilities((method) =>
+    method === 'subscriptions/listen' ? selected !== undefined : Object.hasOwn(METHODS, method),
+  ),
   instructions: selected === undefined ? tools.instructions(caller) : lackIn(selected),
 })
 

@@ -83,7 +83,8 @@ const requestOf = (version, method, params) => {
 const seenIn = async (response) => {
   const [{ status, headers }, text] = [response, await response.text()]
   if (text === '') return { status }
-  const { error, ...rest } = JSON.parse(/(?<=^data: ).*/m.exec(text)?.[0] ?? text)
+  // The library writes out what is false by default.
+  const { error, ...rest } = JSON.parse((/(?<=^data: ).*/m.exec(text)?.[0] ?? text).replace('"listChanged":false', ''))
   return { status, type: headers.get('content-type').split(';')[0], code: error?.code, ...rest }
 }
 

@@ -9,6 +9,7 @@ import {
   mcpMessage,
   objectAt,
   responseTo,
+  servedOf,
   textAt,
   withTextAt,
 } from '@rollcall/protocol'
@@ -76,5 +77,12 @@ const greetingFor = ({ params }: McpMessage, greeting: Greeting): string => {
   const asked = params.protocolVersion
   const protocolVersion = typeof asked === 'string' && asked < newest ? asked : newest
   if (!hasNoHandshake) return withTextAt(text, ['protocolVersion'], JSON.stringify(protocolVersion))
-  return JSON.stringify({ protocolVersion, capabilities, serverInfo: { name: '', version: '', ...info }, instructions })
+  // Without a handshake, a server has no such method.
+  const served = servedOf(capabilities, (method) => method !== 'resources/subscribe')
+  return JSON.stringify({
+    protocolVersion,
+    capabilities: served,
+    serverInfo: { name: '', version: '', ...info },
+    instructions,
+  })
 }

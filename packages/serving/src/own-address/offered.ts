@@ -14,8 +14,12 @@ import {
   objectAt,
   objectText,
   RPC_CODE,
-  SKILLS_EXTENSION,
+  type Serves,
   textAt,
+  unservedIn,
+  unservedInTool,
+  type WrittenObject,
+  withoutPlaces,
   withStrings,
   withTextAt,
 } from '@rollcall/protocol'
@@ -27,7 +31,6 @@ import type { ServedTarget } from '../types.ts'
 import { approvedResult } from './approved.ts'
 import { permittedResult } from './permitted.ts'
 
-const BEYOND_TOOLS = [['prompts'], ['resources'], ['completions'], ['tasks', 'list'], ['extensions', SKILLS_EXTENSION]]
 /** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
 const SECRET_CHARS_MIN = 8
 
@@ -45,18 +48,26 @@ export type Offer = OfferedTarget & {
 
 const takesRoots = ({ callable, isShared }: Offer): boolean => callable.roots === true && isShared !== true
 
-/** Returns why a method is not offered. */
+const whyNotServed = (method: string, hasSession: boolean, offer: Offer): string | undefined =>
+  method === 'tasks/list' && (!hasSession || offer.isShared === true)
+    ? 'the list would have the tasks of other callers'
+    : methodRefusal(offer.callable, offer.permit, method)?.message
+
+const servedBy =
+  (offer: Offer, hasSession = false): Serves =>
+  (method) =>
+    whyNotServed(method, hasSession, offer) === undefined
+
+/** Returns why a message is not offered. */
 export const whyNotOffered = (message: McpMessage, hasSession: boolean, offer: Offer): string | undefined => {
   const { method, params, text } = message
   if (method === undefined) return undefined
-  if (method === 'tasks/list' && (!hasSession || offer.isShared === true))
-    return 'the list would have the tasks of other callers'
   const answers = params.inputResponses === undefined ? [] : membersIn(textAt(text, 'params', 'inputResponses'))
   if (method === 'notifications/roots/list_changed' || answers.some(([, answer]) => hasRoots(answer)))
     if (!takesRoots(offer)) return 'the owner of this service does not take roots'
   // A lenient server could run a tool that nobody has checked.
   if (method !== 'tools/call' && looseName(method).replace(/[^A-Z]/g, '') === 'TOOLSCALL') return 'expected tools/call'
-  return methodRefusal(offer.callable, offer.permit, method)?.message
+  return whyNotServed(method, hasSession, offer)
 }
 
 const hasResources = ({ callable, permit }: Offer): boolean => callable.resources === true && permit?.isWhole !== false
@@ -74,9 +85,13 @@ export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
   const path = method === 'initialize' ? ['capabilities'] : ['_meta', `${MCP_META}clientCapabilities`]
   // A question of a shared server could reach the wrong person.
   const withheld = offer.isShared === true ? ['roots', 'sampling', 'elicitation'] : takesRoots(offer) ? [] : ['roots']
-  const passed = withheld
-    .filter((name) => objectAt(params, ...path)[name] !== undefined)
-    .reduce((rest, name) => changedMessage(rest, ['params', ...path, name], undefined), message)
+  const capabilities = objectAt(params, ...path)
+  // A server that hears of an extension may rely on it, and answer with a view in place of a text.
+  const extensions = unservedIn({ extensions: objectAt(capabilities, 'extensions') }, servedBy(offer))
+  const passed = [...withheld.filter((name) => capabilities[name] !== undefined), ...extensions].reduce<McpMessage>(
+    (rest, place) => changedMessage(rest, ['params', ...path].concat(place), undefined),
+    message,
+  )
   if (method !== 'subscriptions/listen' || hasResources(offer)) return passed
   const kinds = membersIn(textAt(text, 'params', 'notifications')).filter(([name]) => /^(?:tools|task)/.test(name))
   return changedMessage(passed, ['params', 'notifications'], objectText(kinds))
@@ -85,8 +100,14 @@ export const toServer = (message: McpMessage, offer: Offer): McpMessage => {
 /**
  * Returns undefined for a message that the caller must not get. It goes by the form of a result, and not only by the request: a caller
  * who uses one id twice can get a list of tools as the answer to a call.
+ * @param beginsSession a greeting in this answer gives the client a session.
  */
-export const toClient = (message: McpMessage, asked: McpMessage | undefined, offer: Offer): McpMessage | undefined => {
+export const toClient = (
+  message: McpMessage,
+  asked: McpMessage | undefined,
+  offer: Offer,
+  beginsSession: boolean,
+): McpMessage | undefined => {
   const { method, value, text } = message
   const [resources, { tools }, { permit }] = [hasResources(offer), offer.callable, offer]
   if (method !== undefined)
@@ -101,8 +122,7 @@ export const toClient = (message: McpMessage, asked: McpMessage | undefined, off
   let shown = textAt(text, 'result') ?? ''
   if (approved?.kind === 'rewritten') shown = JSON.stringify(approved.result)
   else if (permit !== undefined) shown = permittedResult({ text: shown, value: result }, offer, permit)
-  if (!resources && result.capabilities !== undefined)
-    for (const path of BEYOND_TOOLS) shown = withTextAt(shown, ['capabilities', ...path], undefined)
+  shown = withoutUnserved({ text: shown, value: result }, servedBy(offer, beginsSession))
   if (tools !== undefined && Array.isArray(result.tools)) {
     const offered = itemsIn(textAt(shown, 'tools')).filter((tool) =>
       tools.includes(JSON.parse(textAt(tool, 'name') ?? '0')),
@@ -116,6 +136,18 @@ export const toClient = (message: McpMessage, asked: McpMessage | undefined, off
   if (secrets.length > 0 && result.contents === undefined)
     shown = withStrings(shown, (one, name) => (name === 'name' ? one : hideSecrets(one, secrets)))
   return changed(message, 'result', () => shown)
+}
+
+/** Takes out of a greeting, or a list of tools, what a client would then be refused. @param value as the server wrote it. */
+const withoutUnserved = ({ text, value }: WrittenObject, serves: Serves): string => {
+  const places = unservedIn(objectAt(value, 'capabilities'), serves).map((place) => ['capabilities', ...place])
+  const rest = withoutPlaces(text, places)
+  const isMarked = Array.isArray(value.tools) && value.tools.some((tool) => unservedInTool(tool, serves).length > 0)
+  if (!isMarked) return rest
+  const tools = itemsIn(textAt(rest, 'tools')).map((tool) =>
+    withoutPlaces(tool, unservedInTool(JSON.parse(tool), serves)),
+  )
+  return withTextAt(rest, ['tools'], `[${tools.join(',')}]`)
 }
 
 const changed = (message: McpMessage, member: string, change: (text: string) => string): McpMessage => {

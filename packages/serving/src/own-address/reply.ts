@@ -71,7 +71,7 @@ export class Reply implements Receiver {
     if (this.isOver) return undefined
     if (sent?.method === TASK_NOTICE) return this.#write({ task: String(sent.params.task) })
     const asked = this.#asked
-    const message = sent && toClient(sent, asked, this.#offer())
+    const message = sent && toClient(sent, asked, this.#offer(), this.newSession() !== undefined)
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal && asked.method !== 'tools/call') this.response = sent
     if (this.#head !== undefined && this.#state === 'streaming') {

@@ -1,5 +1,5 @@
 /** The members of a server's answers that have no room for a sentence. Under approval, a member passes only if it has a shape. */
-import { isJsonObject, type Json, type JsonObject, MCP_META, SKILLS_EXTENSION } from '@rollcall/protocol'
+import { isJsonObject, type Json, type JsonObject, MCP_FEATURES, MCP_META, type McpFeature } from '@rollcall/protocol'
 
 /** Returns what passes of a value, or undefined if nothing does. */
 export type Shape = (value: Json) => Json | undefined
@@ -33,28 +33,16 @@ const flag: Shape = (value) => (typeof value === 'boolean' ? value : undefined)
 const number: Shape = (value) => (typeof value === 'number' || value === null ? value : undefined)
 /** A client sends it back to the server or shows it to a person, so it must stay as it is. SECURITY.md lists these. */
 const verbatim: Shape = (value) => (typeof value === 'string' ? value : undefined)
-const present = object({})
-const changes = object({ listChanged: flag })
 
 export const mimeType: Shape = matching(/^[\w.+-]{1,32}\/[\w.+-]{1,80}(?:; ?[\w-]{1,16}=[\w.-]{1,32})?$/)
 
 /** Clients require both members. */
 const serverInfo: Shape = (value) => ({ name: '', version: '', ...object({ name: word, version: word })(value) })
 
-/** An extension is missing if its methods do not pass, so that no client tries them. */
-const capabilities = object({
-  tools: changes,
-  prompts: changes,
-  resources: object({ listChanged: flag, subscribe: flag }),
-  logging: present,
-  completions: present,
-  tasks: object({ list: present, cancel: present, requests: object({ tools: object({ call: present }) }) }),
-  extensions: object({
-    [SKILLS_EXTENSION]: object({ directoryRead: flag }),
-    [`${MCP_META}tasks`]: present,
-    [`${MCP_META}ui`]: object({ mimeTypes: list(mimeType) }),
-  }),
-})
+const featureShape = ({ parts = {} }: McpFeature): Shape => {
+  const members = object(Object.fromEntries(Object.entries(parts).map(([name, part]) => [name, featureShape(part)])))
+  return (value) => flag(value) ?? members(value)
+}
 
 export const resource: Shape = object({ name: verbatim, uri: verbatim, mimeType, size: number })
 
@@ -72,7 +60,7 @@ export const FRAME: Readonly<Record<string, Shape>> = {
 /** What describes a server and is in no registry, so that nobody has approved its texts. */
 export const UNREAD: Readonly<Record<string, Shape>> = {
   serverInfo,
-  capabilities,
+  capabilities: featureShape(MCP_FEATURES),
   prompts: list(object({ name: verbatim, arguments: list(object({ name: verbatim, required: flag })) })),
   resourceTemplates: list(object({ name: verbatim, uriTemplate: verbatim, mimeType })),
   tasks: list(

@@ -13,6 +13,7 @@ import {
   MCP_META,
   type McpMessage,
   mcpMessage,
+  ownCapabilities,
   RPC_CODE,
   responseTo,
   STATELESS_VERSION,
@@ -21,7 +22,7 @@ import {
 } from '@rollcall/protocol'
 import { type Channel, following, type Outgoing, type Receiver } from '@rollcall/upstream'
 
-const CAPABILITIES = { tools: {} }
+const CAPABILITIES = ownCapabilities((method) => method === 'tools/list' || method === 'tools/call')
 const UNCACHED = { ttlMs: 0, cacheScope: 'private' }
 
 /** The reason of the signal of a call whose caller has said that it no longer wants it. A broken connection has another. */
