@@ -55,6 +55,11 @@ const REPORTED: Readonly<Record<OfOwner, readonly [cause: string, remedy: (watch
     'its server fails to start, so only sessions that are already open work',
     (watcher) => `Read the output of the server in the log of ${watcher}.`,
   ],
+  no_extension: [
+    'its card requires an extension of A2A, which its watcher does not send',
+    (watcher) =>
+      `Make the extension optional in the card. If the agent only needs its name, give ${watcher} the header A2A-Extensions with the URI that its log names.`,
+  ],
   reads_secrets: [
     'its server is given a path that has secrets of its watcher, which callers could then read',
     (watcher) =>

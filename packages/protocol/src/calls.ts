@@ -1,8 +1,10 @@
 /** Calls of tools through a watcher: what its owner offers, and the lines in which `POST /v1/calls` answers (R8 to R11). */
+
 import { type Attempt, type CallFailure, callFailureIn, mayHaveRun, notRun } from './call-failure.ts'
 import { isJsonObject, type Json, type JsonObject, parseJsonWithin, textsIn } from './canonical-json.ts'
 import type { FieldType } from './field-types.ts'
 import type { DeveloperId, EntityId } from './ids.ts'
+import { jsonObjectProblem } from './json-problem.ts'
 import { textAt } from './json-text.ts'
 import { LOGIN_KINDS, LOGIN_LIMITS, type LoginKind } from './logins.ts'
 import { objectAt } from './mcp-message.ts'
@@ -26,6 +28,9 @@ export const parseCallJson = (text: string): JsonObject | undefined => {
   const value = parseJsonWithin(text, CALL_LIMITS.depthMax)
   return isJsonObject(value) ? value : undefined
 }
+
+/** Returns why `parseCallJson` rejected a text. */
+export const callJsonProblem = (text: string): string => jsonObjectProblem(text, CALL_LIMITS.depthMax)
 
 /** The field `callable` of a record. */
 export interface Callable extends JsonObject {
@@ -55,7 +60,14 @@ export interface Callable extends JsonObject {
 }
 
 export type CallObstacle =
-  'login_refused' | 'login_missing' | 'login_awaited' | 'private_tools' | 'no_answer' | 'no_start' | 'reads_secrets'
+  | 'login_refused'
+  | 'login_missing'
+  | 'login_awaited'
+  | 'private_tools'
+  | 'no_answer'
+  | 'no_start'
+  | 'no_extension'
+  | 'reads_secrets'
 
 const FLAGS = ['resources', 'roots', 'address', 'envelope', 'tasks', 'agent']
 

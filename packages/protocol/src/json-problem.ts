@@ -59,9 +59,9 @@ export const jsonProblem = (text: string): string | undefined => {
 }
 
 /** Returns why `parseJsonObject` rejected a text. */
-export const jsonObjectProblem = (text: string): string =>
+export const jsonObjectProblem = (text: string, depthMax: number = LIMITS.jsonDepthMax): string =>
   jsonProblem(text) ??
-  (text.trimStart().startsWith('{') ? `more than ${LIMITS.jsonDepthMax} levels of nesting` : 'expected a JSON object')
+  (text.trimStart().startsWith('{') ? `more than ${depthMax} levels of nesting` : 'expected a JSON object')
 
 const endOf = (pattern: RegExp, text: string, at: number): number => {
   pattern.lastIndex = at

@@ -59,6 +59,8 @@ export interface Agent {
   /** Undefined if it takes only a binding that we do not speak, such as gRPC. */
   readonly via: AgentInterface | undefined
   readonly streams: boolean
+  /** URIs. */
+  readonly requiredExtensions: readonly string[]
   /** The key with which one of Zynd's agents lists itself. */
   readonly zyndKey: string | undefined
 }

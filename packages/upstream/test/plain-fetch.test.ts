@@ -48,3 +48,21 @@ test('an answer has the same text whether it arrives with its head or later, and
   assert.equal(ports.size, 1)
   assert.equal(await read('/chunks'), 'Søren')
 })
+
+test('a slow reader gets all that had arrived before the connection broke', async (t) => {
+  let answer = null
+  const server = createServer((_, response) => {
+    answer = response
+    response.write('first ')
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const response = await plainFetch(new URL(`http://127.0.0.1:${server.address().port}`), {}, DIRECT)
+  const pieces = response.text()
+  assert.equal((await pieces.next()).value, 'first ')
+  // The server's socket closes once the client has seen the end, and has closed its own side.
+  answer.write('reason', () => answer.socket.end())
+  await once(answer.socket, 'close')
+  assert.equal((await pieces.next()).value, 'reason')
+  await assert.rejects(pieces.next(), /aborted/)
+})

@@ -94,8 +94,30 @@ test('the command shows a warning that is only in the history of a task, and doc
   assert.match(stderr, /Do not ship\./)
   assert.match((await command('doctor curt')).stdout, /ok +address/)
   path = '/moved'
-  assert.match((await command('call curt Go')).stderr, /HTTP 404.*rollcall doctor/)
+  assert.match((await command('call curt Go')).stderr, /HTTP 404\) for the path \/rpc.*rollcall doctor/)
   assert.match((await command('doctor curt')).stdout, /fail +address .*\/rpc.*HTTP 404/)
+})
+
+test('a card that requires an extension is an obstacle, unless a header of the owner names it', async () => {
+  const extensions = [{ uri: 'urn:pay', required: true }, { uri: 'urn:trace' }]
+  const agent = await startAgent({ more: { capabilities: { streaming: true, extensions } } })
+  atEnd(agent.close)
+  const entry = { url: agent.url, callable: true }
+  const { problems } = await watch([
+    { ...entry, name: 'demanding' },
+    { ...entry, name: 'content', headers: { 'A2A-Extensions': 'urn:other, urn:pay' } },
+  ])
+  const described = async (name) => (await model.use('describe_tool', { id: `${name}:proofread` })).structuredContent
+  await eventually('the agent with the header', async () => (await described('content'))?.callable)
+  assert.equal(
+    (await model.use('call_tool', { id: 'content:proofread', arguments: { message: 'Go' } })).isError,
+    undefined,
+  )
+  const info = async () => (await cluster.command('info demanding', { ROLLCALL_TOKEN: payments })).stdout
+  await eventually('the obstacle', async () => /requires an extension.*A2A-Extensions/s.test(await info()))
+  assert.notEqual((await described('demanding'))?.callable, true)
+  assert.deepEqual(problems.filter((one) => /urn:/.test(one)).length, 1)
+  assert.match(problems.join(), /requires the extension "urn:pay"/)
 })
 
 test('a skill is found, and returns text, data and files, with its status as progress', async () => {

@@ -8,7 +8,7 @@ import { type Client, ClientFactory, JsonRpcTransportFactory, RestTransportFacto
 import type { JsonObject } from '@rollcall/protocol'
 import { type Fetcher, MESSAGE_BYTES_MAX, plainRequestOf, sendOnce, TooMuch } from '@rollcall/upstream'
 import type { AgentInterface } from '../types.ts'
-import { AgentError, asFault, valuesIn } from './answers.ts'
+import { AgentError, asFault, errorLike, valuesIn } from './answers.ts'
 import { textPart } from './parts.ts'
 import { type Task, type Update, updateIn } from './updates.ts'
 
@@ -96,11 +96,22 @@ export class AgentClient {
     )
     const { binding, version } = this.#via
     let charsMax = MESSAGE_BYTES_MAX
-    for await (const value of valuesIn(response, () => charsMax)) {
-      const update = updateIn(value, binding === 'HTTP+JSON' && version === '0.3')
-      if (update.taskId !== '') charsMax = TASK_STREAM_CHARS_MAX
-      yield update
+    // What looks like an error can be one step of the work, so it counts only as the agent's last word.
+    let last: AgentError | undefined
+    try {
+      for await (const value of valuesIn(response, () => charsMax)) {
+        const update = updateIn(value, binding === 'HTTP+JSON' && version === '0.3')
+        if (update.taskId !== '') charsMax = TASK_STREAM_CHARS_MAX
+        last = update.kind === 'unknown' ? errorLike(value) : undefined
+        yield update
+      }
+    } catch (error) {
+      // The path comes from the card, which may have been written for a proxy.
+      if (error instanceof AgentError && !error.isOfProtocol && [404, 405].includes(response.status))
+        error.message += ` for the path ${new URL(url).pathname}`
+      throw last ?? error
     }
+    if (last !== undefined) throw last
   }
 
   /** Returns the request that the official client would send. */

@@ -10,7 +10,7 @@ import {
   textsIn,
 } from '@rollcall/protocol'
 import { fittingTools, textIn } from '@rollcall/upstream'
-import type { Agent, AgentInterface, ServerDescription } from '../types.ts'
+import type { Agent, AgentInterface, ServedTarget, ServerDescription } from '../types.ts'
 
 const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])$/
 const BINDINGS = ['JSONRPC', 'HTTP+JSON']
@@ -33,7 +33,21 @@ export const agentOf = (card: JsonObject): Agent => {
     streams: objectAt(card, 'capabilities').streaming === true,
     zyndKey: textIn(objectAt(card, 'x-zynd').publicKey),
     dataSchema: dataSchemaOf(card),
+    requiredExtensions: [objectAt(card, 'capabilities').extensions ?? []]
+      .flat()
+      .flatMap((one) => (objectAt(one).required === true && textIn(objectAt(one).uri)) || []),
   }
+}
+
+/** Returns an extension without which the agent refuses each message. The watcher knows none, but its owner can name one in a header. */
+export const missingExtension = (
+  { requiredExtensions }: Agent,
+  headers: ServedTarget['headers'],
+): string | undefined => {
+  const named = Object.entries(headers).flatMap(([name, value]) =>
+    /^(?:x-)?a2a-extensions$/i.test(name) ? value.split(/\s*,\s*/) : [],
+  )
+  return requiredExtensions.find((uri) => !named.includes(uri))
 }
 
 const dataSchemaOf = (card: JsonObject): JsonObject | undefined => {
@@ -68,13 +82,20 @@ export const endpointOf = (
   const isCut = front?.origin === own.origin && isBelow(base, baseOf(front))
   const isMapped = front?.origin === named?.origin && front !== undefined && !isCut && isBelow(path, baseOf(front))
   own.pathname = isMapped ? base + path.slice(baseOf(front).length) : path
-  if (!isMapped && named?.origin !== own.origin && !isBelow(path, base)) own.pathname = base + path
+  if (!isMapped && named?.origin !== own.origin && !isBelow(path, base))
+    own.pathname = base + (LOCAL_HOST.test(named?.hostname ?? '') ? path : withoutPrefix(path, base))
   // The query of the address may select the agent, or admit the watcher.
   own.search ||= named?.search ?? ''
   return own.href
 }
 
 const baseOf = ({ pathname }: URL): string => pathname.replace(/(?:\/\.well-known\/.*|\/[^/]*\.json|\/)$/, '')
+
+/** A proxy puts its own prefix before the path of the agent, as in `/public/clerk/rpc` for an agent below `/clerk`. */
+const withoutPrefix = (path: string, base: string): string => {
+  const at = `${path}/`.indexOf(`${base}/`)
+  return at < 0 ? path : path.slice(at + base.length)
+}
 
 const isBelow = (path: string, base: string): boolean => `${path}/`.startsWith(`${base}/`)
 

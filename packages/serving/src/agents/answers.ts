@@ -1,7 +1,7 @@
 /** Splits the HTTP answer of an agent into its JSON values, and finds its errors. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import { EndpointFault } from '@rollcall/client'
-import { cutText, isJsonObject, type Json, type JsonObject, parseMcpMessage } from '@rollcall/protocol'
+import { cutText, isJsonObject, type Json, type JsonObject, objectAt, parseMcpMessage } from '@rollcall/protocol'
 import {
   eventsIn,
   fieldOf,
@@ -11,6 +11,7 @@ import {
   newPace,
   type PlainResponse,
   Refused,
+  TooMuch,
   tooMuch,
 } from '@rollcall/upstream'
 import { wordIn } from './parts.ts'
@@ -65,7 +66,8 @@ export async function* valuesIn(response: PlainResponse, charsMax: () => number)
         ?.join('\n')
         .trim(),
     ]
-    const value = event.message?.value
+    // The error handler of a web server writes its JSON into the stream as it is.
+    const value = (event.message ?? parseMcpMessage(event.rest ?? ''))?.value
     if (name === 'error') throw new AgentError(value?.error ?? value ?? text ?? name)
     if (/^(?:ping|heartbeat|keep-?alive)$/.test(name)) continue
     if (value !== undefined) yield resultIn(value)
@@ -78,6 +80,13 @@ export async function* valuesIn(response: PlainResponse, charsMax: () => number)
 const resultIn = (value: JsonObject): Json => {
   if (value.error) throw new AgentError(wordIn(value, 'message') === '' ? value.error : value)
   return value.result ?? value
+}
+
+/** Returns the error in a value that is no event of A2A. Agents that write their own streams have no agreed form for it. */
+export const errorLike = (value: Json): AgentError | undefined => {
+  const { error, code, type, kind } = objectAt(value)
+  if (error) return new AgentError(error)
+  return Number(code) < 0 || (type ?? kind) === 'error' ? new AgentError(value) : undefined
 }
 
 /** Pauses so that a long answer leaves time for other calls, and ends a last event that lacks its empty line. */
@@ -96,6 +105,7 @@ async function* piecesOf(response: PlainResponse, charsMax: () => number): Async
       if (pauseMs > 0) await pause(pauseMs)
     }
   } catch (error) {
+    if (!(error instanceof TooMuch)) yield '\n\n'
     throw asFault(error)
   }
   yield '\n\n'

@@ -86,6 +86,12 @@ const SILENT: Report = {
   remark: 'That is only a guess: the agent has not answered during this wait.',
 }
 const MOVED_ON: Report = { state: 'working', content: [], remark: UNSEEN }
+const BROKEN_OFF: Report = {
+  state: 'working',
+  content: [],
+  caution:
+    'The stream of the agent has broken off without a reason. An agent that has crashed can show its task as running for ever.',
+}
 const LEFT_OPEN = 'The agent has not ended its answer, which may therefore be incomplete.'
 
 const isForOneQuestion = ({ seen, isProgram, isSealed }: Answering): boolean =>
@@ -224,7 +230,8 @@ export class AgentTask {
       if (outcome instanceof Error) this.isOver ||= this.#hasOwnEnd
       if (outcome instanceof Error) throw outcome
       if (outcome !== undefined) return this.#told(outcome)
-      return this.isNamed && !waiter.hasHeard ? SILENT : undefined
+      if (this.isNamed && !waiter.hasHeard) return SILENT
+      return this.#turn.isBrokenOff ? BROKEN_OFF : undefined
     })
   }
 
@@ -338,6 +345,7 @@ export class AgentTask {
     if (turn.isOneMessage && !(error instanceof TooMuch))
       return this.#end({ ...turn.complete(), caution: LEFT_OPEN }, true)
     if (turn.isTaken && turn.taskId !== '') {
+      turn.isBrokenOff = !(error instanceof TooMuch)
       this.close()
       return this.#rest()
     }

@@ -49,6 +49,8 @@ export class Turn {
   isTaken = false
   /** The agent has told the state of a task, so a plain message need not be its last word. */
   hasStatus = false
+  /** The request with the message has failed after the agent had taken it. */
+  isBrokenOff = false
   /** It has artifacts of earlier turns. */
   hasEarlier = false
   /** The latest words of the agent about its work. */

@@ -54,9 +54,15 @@ export class PlainResponse {
   /** Yields the body without a byte order mark. */
   async *text(): AsyncGenerator<string> {
     let isFirst = true
-    for await (const piece of this.#pieces()) {
-      yield isFirst ? piece.replace(/^\uFEFF/, '') : piece
-      isFirst = false
+    try {
+      for await (const piece of this.#pieces()) {
+        yield isFirst ? piece.replace(/^\uFEFF/, '') : piece
+        isFirst = false
+      }
+    } catch (error) {
+      // The iterator of a broken stream drops what has arrived, which can be the server's reason.
+      if (this.#body.readableLength > 0) yield String(this.#body.read(this.#body.readableLength))
+      throw error
     }
   }
 

@@ -1,7 +1,7 @@
 /** Warns the owner of offers that will not work as they seem to. */
 import type { Entity, RollcallClient } from '@rollcall/client'
 import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
-import type { Agent } from '@rollcall/serving'
+import { type Agent, missingExtension } from '@rollcall/serving'
 import type { Detection } from '../probes/types.ts'
 import type { Target } from '../target.ts'
 import { NOT_CALLED, obstacleOfAgent } from './offer.ts'
@@ -19,6 +19,9 @@ const adviceOnAgent = (agent: Agent, target: Target): string | undefined => {
   const { callable, isShared, self } = target
   const obstacle = obstacleOfAgent(target, agent)
   if (obstacle !== undefined) return `callable has no effect: ${obstacle}`
+  const extension = missingExtension(agent, target.headers)
+  if (extension !== undefined)
+    return `its card requires the extension ${quoteText(extension)}, so the agent will refuse calls; make it optional, or name it in the header A2A-Extensions`
   if (isShared === true || (callable?.resources ?? callable?.roots))
     return 'shared, resources and roots have no effect: an A2A agent has only tasks, and each caller has its own'
   if (self === undefined || agent.zyndKey === undefined || agent.zyndKey === callable?.same_as?.public_key)

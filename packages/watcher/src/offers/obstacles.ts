@@ -1,6 +1,6 @@
 /** Notices that no call would pass to a server that counts as healthy. The record tells the nodes (R13). */
 import type { CallObstacle } from '@rollcall/protocol'
-import type { ServerLogins } from '@rollcall/serving'
+import { type Agent, missingExtension, type ServerLogins } from '@rollcall/serving'
 import { hasLogin } from '../loop/advice.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 
@@ -11,8 +11,10 @@ export class Obstacles {
   #needsLogin = false
   #failsToStart = false
   #failedReadings = 0
+  #agent: Agent | undefined
 
   onReading(result: Detection): void {
+    if (isAlive(result)) this.#agent = result.agent
     this.#failsToStart = result.failsToStart === true
     this.#failedReadings = isAlive(result) ? 0 : this.#failedReadings + 1
     this.onCheck(result)
@@ -28,6 +30,7 @@ export class Obstacles {
     const { target, kind } = logins
     if (target.callable === undefined) return undefined
     if (this.#failsToStart) return 'no_start'
+    if (this.#agent && missingExtension(this.#agent, target.headers) !== undefined) return 'no_extension'
     // Without a check of the owner, such a server is down.
     if (target.check !== undefined && this.#failedReadings >= FAILURES_MAX) return 'no_answer'
     const worksWithout = target.oauth?.isOptional === true && !this.#needsLogin

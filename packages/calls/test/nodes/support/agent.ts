@@ -86,7 +86,10 @@ export const startAgent = async ({ version = '1.0', streaming = true, skills = S
     headers.push(request.headers)
     const [, excess] = /"text":"(flood|huge)"/.exec(body) ?? []
     if (excess !== undefined) return exceed(response, excess, JSON.parse(body).id)
-    const context = new ServerCallContext({ requestedVersion: request.headers['a2a-version'] })
+    const context = new ServerCallContext({
+      requestedVersion: request.headers['a2a-version'],
+      requestedExtensions: request.headers['a2a-extensions']?.split(', '),
+    })
     try {
       const answer = await rpc.handle(body, context)
       if (!(Symbol.asyncIterator in answer)) return json(answer)
