@@ -58,18 +58,30 @@ test('what cannot work is refused with the reason', () => {
   for (const [service, reason] of refusals) assert.throws(() => read(service), reason)
 })
 
-test('a value in a place where earlier releases took it for a text stays that text, with a warning', () => {
-  const { command, env, forCallers, warnings } = read({
-    command: 'tides',
-    args: [caller('id')],
-    env: { A: `Bearer ${caller('secret')}`, B: caller('mail') },
-  })
-  assert.deepEqual(
-    [command, env, forCallers],
-    [['tides', caller('id')], { A: `Bearer ${caller('secret')}`, B: caller('mail') }, undefined],
+test('in every spelling and every place, a value of the caller is filled in or refused', () => {
+  const spellings = ['$[X]', '$[ X ]', '[[X]]', '[[ X ]]', '[X]', '$X', '$[[ X ]]']
+  const texts = ['caller.id', 'caller.secret', 'caller.mail', 'Caller.id', 'caler.id'].flatMap((name) =>
+    spellings.map((spelling) => spelling.replaceAll('[', '{').replaceAll(']', '}').replace('X', name)),
   )
-  assert.equal(warnings.length, 3)
-  assert.match(warnings.join('\n'), /caller\.mail.* is sent as it is.*whole variable.*can only be in env/s)
+  const places = {
+    header: (text) => ({ headers: { 'X-User': `{"user":${text}}` } }),
+    variable: (text) => ({ command: 'tides', env: { USER: text } }),
+    'part of a variable': (text) => ({ command: 'tides', env: { USER: `user ${text}` } }),
+    args: (text) => ({ command: 'tides', args: ['--user', text] }),
+    ...Object.fromEntries(
+      ['url', 'connect', 'check', 'openapi'].map((one) => [one, (text) => ({ [one]: `http://a.test/?key=${text}` })]),
+    ),
+    login_parameters: (text) => ({ login: 'each', login_parameters: { login_hint: text } }),
+  }
+  for (const [place, serviceWith] of Object.entries(places))
+    for (const text of texts) {
+      const isFilled = ['header', 'variable'].includes(place) && [caller('id'), caller('secret')].includes(text)
+      if (isFilled) assert.ok(read(serviceWith(text)).forCallers)
+      else assert.throws(() => read(serviceWith(text)), /would not be filled in/, `${text} in ${place}`)
+    }
+})
+
+test('a login of a service that is not callable gets a warning', () => {
   assert.deepEqual(read({ login: 'each', callable: false }).warnings, [
     'login has no effect: the service is not callable',
   ])

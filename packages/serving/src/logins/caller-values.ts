@@ -17,7 +17,7 @@ export const WATCHER: Caller = { caller: 'rollcall-watcher', teams: [] }
 
 const VALUE = /\$\{caller\.(id|name|teams|secret)\}/g
 const WHOLE_VALUE = new RegExp(`^${VALUE.source}$`)
-const ANY_NAME = /\$\{?cal+er\.\w{0,40}\}?/gi
+const LIKE_VALUE = /(?:\$\{?|\{\{?) *cal+er *\. *\w{0,40}(?: *\}\}?)?/i
 
 export const hasCallerValue = (text: string): boolean => text.search(VALUE) >= 0
 
@@ -26,9 +26,10 @@ export const isCallerValue = (text: string): boolean => WHOLE_VALUE.test(text)
 export const hasCallerSecret = (text: string): boolean =>
   [...text.matchAll(VALUE)].some(([, name]) => name === 'secret')
 
-/** Returns what looks like a value of the caller, but is none. */
-export const unknownValuesIn = (text: string): readonly string[] =>
-  (text.match(ANY_NAME) ?? []).filter((name) => !isCallerValue(name))
+/** Returns the first thing that looks like a value of the caller, in any spelling. */
+export const likeCallerValue = (text: string): string | undefined => LIKE_VALUE.exec(text)?.[0]
+
+export const withoutCallerValues = (text: string): string => text.replace(VALUE, ' ')
 
 /** Returns those that are the same for all callers, and those that are not. */
 export const splitOff = <T extends Environment>(all: T, isForCallers: (text: string) => boolean): [T, HeaderMap] => {
@@ -69,4 +70,4 @@ export const envFor = ({ env }: ForCallers, values: Given): HeaderMap =>
 
 /** A header may have a secret of the owner beside the value of a caller. */
 export const fixedPartsOf = ({ headers }: ForCallers): HeaderMap =>
-  Object.fromEntries(Object.entries(headers).map(([name, text]) => [name, text.replace(VALUE, ' ').trim()]))
+  Object.fromEntries(Object.entries(headers).map(([name, text]) => [name, withoutCallerValues(text).trim()]))

@@ -1,6 +1,13 @@
 /** Reads what a service says about its callers: the values in `headers` and `env`, and `login`. */
 import { cutText, type JsonObject, LOGIN_LIMITS, type LoginKind } from '@rollcall/protocol'
-import { hasCallerSecret, hasCallerValue, isCallerValue, splitOff, unknownValuesIn } from '@rollcall/serving'
+import {
+  hasCallerSecret,
+  hasCallerValue,
+  isCallerValue,
+  likeCallerValue,
+  splitOff,
+  withoutCallerValues,
+} from '@rollcall/serving'
 import type { Target } from '../target.ts'
 import { addressIn } from './addresses.ts'
 import { type Members, ServiceError } from './members.ts'
@@ -15,7 +22,17 @@ export const LOGIN_MEMBERS = [
   'login_parameters',
 ] as const
 
-type Described = Pick<Target, 'headers' | 'env' | 'command' | 'isShared' | 'warnings'>
+/** Sent as a text, a placeholder would make the server take all callers for one. @param sent has none that is filled in. @throws ServiceError */
+export const refuseUnfilled = (member: string, sent: unknown): void => {
+  const found = likeCallerValue(JSON.stringify(sent ?? ''))
+  if (found !== undefined)
+    throw new ServiceError(
+      member,
+      `${found} in ${member} would not be filled in; write \${caller.id}, \${caller.name}, \${caller.teams} or \${caller.secret}, in a header or as the whole value of a variable in env`,
+    )
+}
+
+type Described = Pick<Target, 'headers' | 'env' | 'command' | 'isShared'>
 
 /** Moves the headers and variables that depend on the caller out of those that are the same for all. @throws ServiceError */
 export const withCallerValues = <T extends Described>(target: T): T & Pick<Target, 'forCallers'> => {
@@ -27,21 +44,9 @@ export const withCallerValues = <T extends Described>(target: T): T & Pick<Targe
       'env',
       'env has a value of the caller, but with shared all callers use one process; remove one of the two',
     )
-  // The text may be meant for the server, so these are no errors.
-  const warnings = [
-    ...Object.values({ ...target.headers, ...env })
-      .flatMap((text = '') => unknownValuesIn(text))
-      .map(
-        (name) =>
-          `${name} is sent as it is; expected \${caller.id}, \${caller.name}, \${caller.teams} or \${caller.secret}`,
-      ),
-    ...Object.entries(env)
-      .filter(([, text = '']) => hasCallerValue(text))
-      .map(([name]) => `${name} is passed as it is: in env, a value of the caller must be the whole variable`),
-    ...(command?.some(hasCallerValue)
-      ? ['command and args are passed as they are: a value of the caller can only be in env']
-      : []),
-  ]
+  refuseUnfilled('headers', Object.values(target.headers).map(withoutCallerValues))
+  refuseUnfilled('env', Object.values(env))
+  refuseUnfilled('command', command)
   const lowered = Object.entries(command === undefined ? inHeaders : {}).map(([name, text]) => [
     name.toLowerCase(),
     text,
@@ -52,7 +57,6 @@ export const withCallerValues = <T extends Described>(target: T): T & Pick<Targe
     headers,
     ...(target.env && { env }),
     ...(isAny && { forCallers: { headers: Object.fromEntries(lowered), env: inEnv } }),
-    warnings: [...target.warnings, ...warnings],
   }
 }
 

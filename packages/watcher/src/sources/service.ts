@@ -22,7 +22,7 @@ import { offerOf } from '../offers/offer.ts'
 import { type OptionNames, type Target, WATCH_LABEL } from '../target.ts'
 import { type Address, addressIn } from './addresses.ts'
 import { checkOf } from './check.ts'
-import { LOGIN_MEMBERS, withCallerValues, withLogin } from './for-callers.ts'
+import { LOGIN_MEMBERS, refuseUnfilled, withCallerValues, withLogin } from './for-callers.ts'
 import { idleMembers } from './idle-members.ts'
 import { Members, ServiceError, switchIn } from './members.ts'
 import { documentIn, withDocument } from './openapi.ts'
@@ -83,6 +83,8 @@ const MEMBERS: readonly string[] = [
   ...LOGIN_MEMBERS,
   ...RECORD_MEMBERS,
 ]
+/** What goes to a server or its provider, and is the same for all callers. */
+const SENT_MEMBERS = ['url', 'connect', 'check', 'openapi', ...LOGIN_MEMBERS.filter((one) => one !== 'login_hint')]
 const KINDS = ['mcp', 'a2a', 'http'] as const
 
 export interface ServiceContext {
@@ -113,6 +115,7 @@ export const parseService = (
       unknown,
       `unknown field ${quoteText(unknown)}; expected one of ${[...(spelling.others ?? []), ...MEMBERS].join(', ')}`,
     )
+  for (const member of SENT_MEMBERS) refuseUnfilled(member, written[member])
   const name = entry.text('name')
   if (name === undefined) throw new ServiceError('name', 'name is missing')
   const id = entry.text('id') ?? ''
