@@ -40,6 +40,15 @@ if (process.versions.node.localeCompare(required, 'en', { numeric: true }) < 0)
   fail(`rollcall requires Node ${required} or newer; this is Node ${process.versions.node}`)
 if (process.argv.length < 3) fail('usage: node scripts/bootstrap.mjs SCRIPT [ARGUMENT…]', 2)
 
+// The comment at the top of a script is its manual, unless it refers to a `--help` of its own.
+if (process.argv[2].endsWith('.ts') && process.argv.slice(3).some((word) => word === '--help' || word === '-h')) {
+  const [, comment] = /\/\*\*\s(.*?)\s*\*\//s.exec(readFileSync(process.argv[2], 'utf8'))
+  if (!comment.includes('--help')) {
+    console.log(comment.replace(/^ \* ?/gm, ''))
+    process.exit(0)
+  }
+}
+
 // npm writes node_modules/.package-lock.json at the end of each installation.
 const changedMs = (path) => (existsSync(path) ? statSync(path).mtimeMs : 0)
 if (!existsSync(COMPILER) || changedMs('node_modules/.package-lock.json') < changedMs('package-lock.json')) {

@@ -18,8 +18,8 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { idleProcessors } from './idle.ts'
+import { parseOptions } from './options.ts'
 import { stageProgram } from './pack/program.ts'
 import { readRepo, repoRoot } from './repo.ts'
 import { leaveCertificatesToNpm } from './test-certificates.ts'
@@ -126,7 +126,7 @@ async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean
 
 async function main(): Promise<number> {
   const flag = { type: 'boolean' } as const
-  const { values, positionals: words } = parseArgs({
+  const { values, positionals: words } = parseOptions({
     allowPositionals: true,
     options: { all: flag, rest: flag, watch: flag, 'no-skips': flag, 'no-checks': flag, part: { type: 'string' } },
   })

@@ -171,3 +171,21 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     assert.deepEqual({ code, out }, { code: 5, out: 'ready\nstopped\n' })
   })
 }
+
+test('every script of the project answers --help, and a wrong option, without a stack trace', () => {
+  const manifest = readFileSync(join(repoRoot, 'package.json'), 'utf8')
+  const scripts = new Set(manifest.match(/(?<=bootstrap\.mjs )\S+\.ts/g))
+  const node = (...args) => spawnSync(process.execPath, args, { cwd: repoRoot, encoding: 'utf8' })
+  assert.ok(scripts.has('test/nemesis/main.ts'))
+  for (const script of scripts) {
+    const source = readFileSync(join(repoRoot, script), 'utf8')
+    const directly = (option) => node('--conditions=@rollcall/source', script, option)
+    const help = source.includes('--help') ? directly('--help') : node('scripts/bootstrap.mjs', script, '--help')
+    assert.equal(help.status, 0, script)
+    assert.match(help.stdout + help.stderr, /npm (?:run|test)|bootstrap\.mjs/, script)
+    if (!/parse(?:Args|Options)\(/.test(source)) continue
+    const { status, stdout, stderr } = directly('--wrong')
+    assert.equal(status, 2, script)
+    assert.match(stdout + stderr, /^Unknown option '--wrong'/, script)
+  }
+})

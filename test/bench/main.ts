@@ -10,7 +10,7 @@
  * generator is a separate process that shares the cores with the node. Missed goals do not fail the run.
  */
 import { availableParallelism, cpus, loadavg } from 'node:os'
-import { parseArgs } from 'node:util'
+import { parseOptions } from '../../scripts/options.ts'
 import { against } from './against.ts'
 import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
@@ -126,7 +126,7 @@ const chosenBy = ([name, ...rest]: readonly string[]): { bench: Bench; argument?
 }
 
 const main = async (args: readonly string[]): Promise<number> => {
-  const { values, positionals } = parseArgs({
+  const { values, positionals } = parseOptions({
     args: [...args],
     allowPositionals: true,
     options: { list: { type: 'boolean' }, json: { type: 'boolean' }, quick: { type: 'boolean' } },

@@ -12,7 +12,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { parseArgs } from 'node:util'
+import { parseOptions } from '../../scripts/options.ts'
 import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { FAULTS } from './faults.ts'
 import { type History, nowMs, Recorder } from './history.ts'
@@ -51,7 +51,7 @@ const isolate = async (): Promise<number> => {
 
 const main = async (): Promise<number> => {
   const text = { type: 'string' } as const
-  const { values } = parseArgs({
+  const { values } = parseOptions({
     options: { seed: text, minutes: text, faults: text, out: text, check: text, isolated: { type: 'boolean' } },
   })
   if (values.check !== undefined) return conclude(summarize(readHistory(values.check)))
