@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -216,4 +216,18 @@ with client.heartbeats() as heartbeats:
 heartbeats.wait()
 print(client.get(id)["inactive_reason"])`
   assert.equal(await runPython(program), 'True\nstopped\n')
+})
+
+test('Python uses the newest token of ROLLCALL_TOKEN_FILE, however it was appended', {
+  skip: withoutPython,
+}, async () => {
+  const [old, newest] = ['a', 'b'].map((letter) => `rcc_${letter.repeat(43)}.shop.${'0'.repeat(72)}`)
+  const texts = [`${old}\n${newest}\n`, old + newest, `\uFEFF${newest}\r\n`, `${old} # old\n${newest} # new`]
+  const files = texts.map((_, at) => desk.path(`token-${at}`))
+  await Promise.all(files.map((file, at) => writeFile(file, texts[at])))
+  const printed = await runPython(`
+from rollcall.services import _newest_token
+for file in ${JSON.stringify(files)}:
+    print(_newest_token(file))`)
+  assert.equal(printed, `${newest}\n`.repeat(texts.length))
 })

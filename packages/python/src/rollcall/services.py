@@ -5,8 +5,10 @@ import contextlib
 import json
 import math
 import os
+import re
 import time
 from collections.abc import Iterable, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -52,7 +54,7 @@ def instance(
     secret = secret or os.environ.get("ROLLCALL_SERVICE")
     key = Key.generate()
     file = os.environ.get("ROLLCALL_TOKEN_FILE")
-    token = token or os.environ.get("ROLLCALL_TOKEN") or (Path(file).read_text if file else None)
+    token = token or os.environ.get("ROLLCALL_TOKEN") or (partial(_newest_token, file) if file else None)
     client = Client(registries or os.environ.get("ROLLCALL_REGISTRY_URL") or "http://127.0.0.1:8081", key, token=token)
     team = None if secret else _TeamService(token, name)
     service = team.secret if team else ServiceSecret.parse(secret or "")
@@ -218,6 +220,12 @@ class Services:
         if kind == "create-service":
             return self._client._write("POST", "/v1/services", kind, body, admin_token)
         return self._client._write("DELETE" if kind == "remove-service" else "PUT", _path(self._id(name)), kind, body)
+
+
+def _newest_token(file: str) -> str:
+    """A new token is appended to the file, perhaps to a line without an end."""
+    text = re.sub(r"rcc_[\w-]{43}(?=rcc_|[^\w-]|$)", r"\n\g<0>", Path(file).read_text(encoding="utf-8-sig"))
+    return ["", *re.sub(r"(?:^|\s)#.*", "", text).split()][-1]
 
 
 def _text(token: Token | None) -> str | None:
