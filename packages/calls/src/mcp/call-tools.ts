@@ -1,6 +1,15 @@
 /** Tools with which a language model finds and calls the tools of others. Their list is fixed, because clients keep it. */
 import type { WrittenObject } from '@rollcall/protocol'
-import { asOneLine, fail, isJsonObject, isStateless, LIMITS, parseCallJson, textAt } from '@rollcall/protocol'
+import {
+  asOneLine,
+  callJsonProblem,
+  fail,
+  isJsonObject,
+  isStateless,
+  LIMITS,
+  parseCallJson,
+  textAt,
+} from '@rollcall/protocol'
 import { z } from 'zod'
 import { inUsualForm } from '../result-bytes.ts'
 import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX } from '../tools.ts'
@@ -35,7 +44,10 @@ const calling = async (input: z.infer<typeof CallInput>, asker: Asker, onlyReads
   const [{ id, arguments: given }, { message }] = [input, asker]
   // Some models write the object as a text.
   const value = typeof given === 'string' ? parseCallJson(given) : (given ?? {})
-  if (!isJsonObject(value)) return resultOf(fail('validation_failed', 'invalid arguments: expected an object'))
+  if (!isJsonObject(value)) {
+    const problem = typeof given === 'string' ? callJsonProblem(given) : 'expected an object'
+    return resultOf(fail('validation_failed', `invalid arguments: ${problem}`))
+  }
   const written = typeof given === 'string' ? given : given && textAt(message.text, 'params', 'arguments', 'arguments')
   const text = typeof written === 'string' ? asOneLine(written) : '{}'
   return callFor(asker, id, { text, value }, onlyReads)

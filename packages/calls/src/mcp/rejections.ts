@@ -2,6 +2,7 @@
 import { classifyInboundRequest, SUPPORTED_PROTOCOL_VERSIONS } from '@modelcontextprotocol/server'
 import {
   type CallEnvelope,
+  callJsonProblem,
   decodedHeader,
   errorTo,
   HANDSHAKE_VERSION,
@@ -49,7 +50,7 @@ export const isUsualRequest = ({ value, method, params }: McpMessage, version = 
 }
 
 /** @param message undefined if the body is no JSON object. */
-export const rejectionOf = (message: McpMessage | undefined, headers: Headers): Rejection | undefined => {
+export const rejectionOf = (message: McpMessage | undefined, headers: Headers, body: string): Rejection | undefined => {
   const { accept = '', 'mcp-protocol-version': version, 'mcp-method': method } = headers
   if (message !== undefined && !isUsualRequest(message, version)) {
     const route = classifyInboundRequest({
@@ -67,7 +68,8 @@ export const rejectionOf = (message: McpMessage | undefined, headers: Headers): 
     const words = 'Not Acceptable: Client must accept both application/json and text/event-stream'
     return rejection(406, undefined, RPC_CODE.badRequest, words)
   }
-  if (message === undefined) return rejection(400, undefined, RPC_CODE.parseError, 'Parse error: Invalid JSON')
+  if (message === undefined)
+    return rejection(400, undefined, RPC_CODE.parseError, `Parse error: ${callJsonProblem(body)}`)
   if (message.method === 'initialize' || SUPPORTED_PROTOCOL_VERSIONS.includes(version ?? HANDSHAKE_VERSION))
     return undefined
   const words = `Unsupported protocol version: ${version} (supported versions: ${SUPPORTED_PROTOCOL_VERSIONS.join(', ')})`

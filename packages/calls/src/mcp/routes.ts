@@ -203,7 +203,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools, watches: Watches)
   const selected = selectedFor(tools, call)
   const tag = value && allows(caller, 'call') ? followCancellation(call, value, tools, selected) : undefined
   const message = value && mcpMessageOf(value, asOneLine(body))
-  const rejection = mcp.rejectionOf(message, carriedRequestHeaders(request.headers))
+  const rejection = mcp.rejectionOf(message, carriedRequestHeaders(request.headers), body)
   if (rejection !== undefined) return jsonAnswer(reply.code(rejection.statusCode), rejection.body)
   if (message === undefined || !isRequest(message)) return jsonAnswer(reply.code(202), '', 'text/plain; charset=utf-8')
   if (message.method === 'subscriptions/listen' && isStateless(message) && hasSelection(call))

@@ -1,6 +1,7 @@
 /** The result of a tool or of a task, in the forms that programs want. */
 import {
   CALL_LIMITS,
+  callJsonProblem,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -18,7 +19,7 @@ export type Arguments = JsonObject | string
 export const textOfArguments = (values: Arguments): string => {
   if (typeof values !== 'string') return JSON.stringify(values)
   if (parseCallJson(values) !== undefined) return values
-  throw new RollcallError('validation_failed', 'invalid arguments: expected an object in JSON', { ran: 'no' })
+  throw new RollcallError('validation_failed', `invalid arguments: ${callJsonProblem(values)}`, { ran: 'no' })
 }
 
 /** Returns the texts among these parts of MCP content. */

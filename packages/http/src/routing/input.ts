@@ -1,10 +1,13 @@
 import {
+  CALL_LIMITS,
   cutText,
   type Failure,
   fail,
+  isJsonObject,
   type JsonObject,
   jsonObjectProblem,
-  parseJsonObject,
+  LIMITS,
+  parseJsonWithin,
   type Result,
 } from '@rollcall/protocol'
 import type { TSchema } from '@sinclair/typebox'
@@ -51,18 +54,29 @@ export const filtersInQuery = <F extends Fields>(fields: F): Input<Values<F>> =>
 })
 
 /** Returns the failure for a body that is no JSON object, with the position of the error. */
-export const noJsonObject = (text: string): Failure => fail('malformed', `invalid body: ${jsonObjectProblem(text)}`)
+export const noJsonObject = (text: string, depthMax?: number): Failure =>
+  fail('malformed', `invalid body: ${jsonObjectProblem(text, depthMax)}`)
+
+/** The arguments of a call may be as deep as at `/mcp`. */
+const depthMaxOf = ({ declared }: FastifyRequest): number =>
+  declared?.isCall === undefined ? LIMITS.jsonDepthMax : CALL_LIMITS.depthMax
+
+const objectIn = (request: FastifyRequest): JsonObject | undefined => {
+  const value = parseJsonWithin(bodyText(request), depthMaxOf(request))
+  return isJsonObject(value) ? value : undefined
+}
 
 /** Reads a JSON object. Other bodies fail, or count as empty, with a warning, if `other` is `empty`. */
 export const inBody = <F extends Fields>(fields: F, other: 'fails' | 'empty' = 'fails'): Input<Values<F>> => ({
   schema: () => schemaOfFields(fields),
   read: (request) => {
-    const body = parseJsonObject(bodyText(request))
-    return body === undefined && other === 'fails' ? noJsonObject(bodyText(request)) : parseFields(fields, body ?? {})
+    const body = objectIn(request)
+    if (body !== undefined || other === 'empty') return parseFields(fields, body ?? {})
+    return noJsonObject(bodyText(request), depthMaxOf(request))
   },
   warnings: (request) => {
     const text = bodyText(request)
-    const body = parseJsonObject(text)
+    const body = objectIn(request)
     if (body !== undefined) return unknownNames('field', body, namesOfFields(fields))
     return other === 'empty' && text.trim() !== '' ? [`the body was ignored: ${jsonObjectProblem(text)}`] : []
   },
