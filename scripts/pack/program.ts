@@ -2,11 +2,13 @@
  * Stages `rollcall`: the command and the node in one bundle with the tested version of each dependency.
  * The package also contains the client as `rollcall/client`, and the watcher as `rollcall/watcher`.
  */
+
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadDashboard } from '@rollcall/dashboard'
 import { build, type Metafile } from 'esbuild'
 import { repoRoot } from '../repo.ts'
+import { withLazyBuiltins } from './builtins.ts'
 import { copyLibrary } from './library.ts'
 import { publishedManifest, rangesOf, readManifest } from './manifest.ts'
 import { replaceModule } from './replace-module.ts'
@@ -27,7 +29,14 @@ const withoutCompilers = ['ajv', 'fast-json-stringify'].map((name) =>
   ),
 )
 
+/**
+ * Compiled code is cached inside the package, because only who can change its files may change what runs: the default folder is
+ * shared by all users of the machine. In a package that cannot be written, Node goes without a cache.
+ */
 const BIN = `#!/usr/bin/env node
+import { enableCompileCache } from 'node:module'
+
+enableCompileCache(\`\${import.meta.dirname}/../.cache\`)
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
 process.on('SIGUSR1', () => undefined)
 const { main } = await import('../dist/rollcall.js')
@@ -80,7 +89,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     logLevel: 'warning',
   })
   mkdirSync(join(target, 'dist'))
-  for (const { path, text } of outputFiles) writeFileSync(path, asAscii(text))
+  for (const { path, text } of outputFiles) writeFileSync(path, asAscii(withLazyBuiltins(text)))
   const client = copyLibrary(target, ['watcher/index.d.ts'])
   const manifest = publishedManifest('packages/cli', {
     name: 'rollcall',

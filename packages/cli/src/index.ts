@@ -1,10 +1,13 @@
 /** The `rollcall` command line. `main` runs it, `describeProgram` lists its commands. */
-import { COMMANDS } from './program/commands.ts'
+
 import { type CommandFacts, describeCommand } from './program/describe.ts'
+import { loadAllCommands } from './program/load-commands.ts'
 import { makeProgram } from './program/program.ts'
 
 export type { CommandFacts, OptionFacts } from './program/describe.ts'
 export { main } from './program/main.ts'
+
+const COMMANDS = await loadAllCommands()
 
 /** Describes every command, argument and option. */
 export const describeProgram = (): CommandFacts => {

@@ -1,6 +1,7 @@
 /** Derives the keys of a developer's entities from the developer's seed (zynd-wire §1). */
-import { ed25519 } from '@noble/curves/ed25519.js'
+
 import { sha512 } from '@noble/hashes/sha2.js'
+import { randomBytes } from '@noble/hashes/utils.js'
 import { type DeveloperProof, developerProofBytes, type Signer } from '@rollcall/protocol'
 
 export const SEED_BYTES = 32
@@ -10,7 +11,7 @@ export const ENTITY_INDEX_MAX = 0xffffffff
 const LABEL = new TextEncoder().encode('zns:agent:')
 
 /** Generates a random 32-byte seed with the secure random source of the platform. */
-export const generateSeed = (): Uint8Array => ed25519.utils.randomSecretKey()
+export const generateSeed = (): Uint8Array => randomBytes(SEED_BYTES)
 
 /**
  * Derives the seed of an entity key: the first 32 bytes of SHA-512(developer seed ‖ "zns:agent:" ‖ index as big-endian

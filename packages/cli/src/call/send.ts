@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream'
 import { errorOfAnswer, proxyFor, reasonOf } from '@rollcall/client'
 import { proxyAgent } from '@rollcall/client/node'
 import { withoutTeamKey } from '@rollcall/protocol'
-import { Agent, type Dispatcher, request } from 'undici'
+import type { Dispatcher } from 'undici'
 import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { VERSION } from '../version.ts'
@@ -43,6 +43,7 @@ export const send = async (call: Call, { url, method, body, ...own }: Sent): Pro
     ...call.headers,
     ...(token && { 'rollcall-authorization': `Bearer ${withoutTeamKey(token)}` }),
   }
+  const { Agent, request } = await import('undici')
   const proxy = proxyFor(url)
   const dispatcher: Dispatcher = proxy
     ? ((await proxyAgent(proxy, { proxyTunnel: false, ...PATIENT })) as Dispatcher)

@@ -1,200 +1,162 @@
-/** Table of commands. Each command is implemented in the file of its name. */
+/** Table of commands. Each is implemented in the file of its name, which is loaded only when it is needed. */
 
-import { alertsList } from '../commands/alerts-list.ts'
-import { alertsMute } from '../commands/alerts-mute.ts'
-import { alertsTest } from '../commands/alerts-test.ts'
-import { alertsUnmute } from '../commands/alerts-unmute.ts'
-import { auditLog } from '../commands/audit-log.ts'
-import { auditVerify } from '../commands/audit-verify.ts'
-import { backup } from '../commands/backup.ts'
-import { ban } from '../commands/ban.ts'
-import { bans } from '../commands/bans.ts'
-import { call } from '../commands/call.ts'
-import { can } from '../commands/can.ts'
-import { clusterApply } from '../commands/cluster-apply.ts'
-import { clusterExport } from '../commands/cluster-export.ts'
-import { clusterInit } from '../commands/cluster-init.ts'
-import { clusterInvitations } from '../commands/cluster-invitations.ts'
-import { clusterInvite } from '../commands/cluster-invite.ts'
-import { clusterRekey } from '../commands/cluster-rekey.ts'
-import { clusterRemove } from '../commands/cluster-remove.ts'
-import { completion } from '../commands/completion.ts'
-import { connect } from '../commands/connect.ts'
-import { connections } from '../commands/connections.ts'
-import { contextAdd } from '../commands/context-add.ts'
-import { contextList } from '../commands/context-list.ts'
-import { contextRemove } from '../commands/context-remove.ts'
-import { contextUse } from '../commands/context-use.ts'
-import { dashboard } from '../commands/dashboard.ts'
-import { deregister } from '../commands/deregister.ts'
-import { dev } from '../commands/dev.ts'
-import { developerRegister } from '../commands/developer-register.ts'
-import { developerShow } from '../commands/developer-show.ts'
-import { doctor } from '../commands/doctor.ts'
-import { handleClaim } from '../commands/handle-claim.ts'
-import { handleRelease } from '../commands/handle-release.ts'
-import { history } from '../commands/history.ts'
-import { importFiles } from '../commands/import.ts'
-import { info } from '../commands/info.ts'
-import { keysDerive } from '../commands/keys-derive.ts'
-import { keysNew } from '../commands/keys-new.ts'
-import { keysShow } from '../commands/keys-show.ts'
-import { links } from '../commands/links.ts'
-import { login } from '../commands/login.ts'
-import { logout } from '../commands/logout.ts'
-import { mcp } from '../commands/mcp.ts'
-import { nameBind } from '../commands/name-bind.ts'
-import { nameRelease } from '../commands/name-release.ts'
-import { nodeCheck } from '../commands/node-check.ts'
-import { nodeConfigShow } from '../commands/node-config-show.ts'
-import { nodeDrain } from '../commands/node-drain.ts'
-import { nodeForget } from '../commands/node-forget.ts'
-import { nodePeers } from '../commands/node-peers.ts'
-import { nodeStart } from '../commands/node-start.ts'
-import { nodeStatus } from '../commands/node-status.ts'
-import { register } from '../commands/register.ts'
-import { remove } from '../commands/remove.ts'
-import { resolve } from '../commands/resolve.ts'
-import { restore } from '../commands/restore.ts'
-import { run } from '../commands/run.ts'
-import { search } from '../commands/search.ts'
-import { serviceAllow } from '../commands/service-allow.ts'
-import { serviceApproval } from '../commands/service-approval.ts'
-import { serviceApprove } from '../commands/service-approve.ts'
-import { serviceCreate } from '../commands/service-create.ts'
-import { serviceDisable } from '../commands/service-disable.ts'
-import { serviceEnable } from '../commands/service-enable.ts'
-import { serviceInfo } from '../commands/service-info.ts'
-import { serviceList } from '../commands/service-list.ts'
-import { serviceRemove } from '../commands/service-remove.ts'
-import { serviceRestart } from '../commands/service-restart.ts'
-import { serviceRotate } from '../commands/service-rotate.ts'
-import { serviceUpdate } from '../commands/service-update.ts'
-import { serviceWatchers } from '../commands/service-watchers.ts'
-import { teamCreate } from '../commands/team-create.ts'
-import { teamList } from '../commands/team-list.ts'
-import { teamRemove } from '../commands/team-remove.ts'
-import { teamToken } from '../commands/team-token.ts'
-import { tokenList } from '../commands/token-list.ts'
-import { tokenMint } from '../commands/token-mint.ts'
-import { tokenReplace } from '../commands/token-replace.ts'
-import { tokenRevoke } from '../commands/token-revoke.ts'
-import { tools } from '../commands/tools.ts'
-import { unban } from '../commands/unban.ts'
-import { update } from '../commands/update.ts'
-import { version } from '../commands/version.ts'
-import { watch } from '../commands/watch.ts'
-import { whoami } from '../commands/whoami.ts'
-import type { Commands } from './program.ts'
+import type { Commands, Verb } from './program.ts'
 
-export const COMMANDS: Commands = {
+export type LoadVerb = () => Promise<Verb>
+
+export const COMMANDS: Commands<LoadVerb> = {
   'Commands:': {
-    dev,
-    import: importFiles,
-    connect,
-    run,
-    search,
-    info,
-    tools,
-    call,
-    history,
-    doctor,
-    status: nodeStatus,
-    dashboard,
-    login,
-    logout,
-    connections,
+    dev: async () => (await import('../commands/dev.ts')).dev,
+    import: async () => (await import('../commands/import.ts')).importFiles,
+    connect: async () => (await import('../commands/connect.ts')).connect,
+    run: async () => (await import('../commands/run.ts')).run,
+    search: async () => (await import('../commands/search.ts')).search,
+    info: async () => (await import('../commands/info.ts')).info,
+    tools: async () => (await import('../commands/tools.ts')).tools,
+    call: async () => (await import('../commands/call.ts')).call,
+    history: async () => (await import('../commands/history.ts')).history,
+    doctor: async () => (await import('../commands/doctor.ts')).doctor,
+    status: async () => (await import('../commands/node-status.ts')).nodeStatus,
+    dashboard: async () => (await import('../commands/dashboard.ts')).dashboard,
+    login: async () => (await import('../commands/login.ts')).login,
+    logout: async () => (await import('../commands/logout.ts')).logout,
+    connections: async () => (await import('../commands/connections.ts')).connections,
     team: {
       about: 'create teams and the tokens of their people',
-      verbs: { create: teamCreate, token: teamToken, list: teamList, remove: teamRemove },
+      verbs: {
+        create: async () => (await import('../commands/team-create.ts')).teamCreate,
+        token: async () => (await import('../commands/team-token.ts')).teamToken,
+        list: async () => (await import('../commands/team-list.ts')).teamList,
+        remove: async () => (await import('../commands/team-remove.ts')).teamRemove,
+      },
     },
     alerts: {
       about: 'test, mute and list alerts',
-      verbs: { list: alertsList, test: alertsTest, mute: alertsMute, unmute: alertsUnmute },
+      verbs: {
+        list: async () => (await import('../commands/alerts-list.ts')).alertsList,
+        test: async () => (await import('../commands/alerts-test.ts')).alertsTest,
+        mute: async () => (await import('../commands/alerts-mute.ts')).alertsMute,
+        unmute: async () => (await import('../commands/alerts-unmute.ts')).alertsUnmute,
+      },
     },
   },
   'For operators:': {
     node: {
       about: 'run and manage a node',
       verbs: {
-        start: nodeStart,
-        status: nodeStatus,
-        peers: nodePeers,
-        drain: nodeDrain,
-        forget: nodeForget,
-        check: nodeCheck,
-        'config show': nodeConfigShow,
+        start: async () => (await import('../commands/node-start.ts')).nodeStart,
+        status: async () => (await import('../commands/node-status.ts')).nodeStatus,
+        peers: async () => (await import('../commands/node-peers.ts')).nodePeers,
+        drain: async () => (await import('../commands/node-drain.ts')).nodeDrain,
+        forget: async () => (await import('../commands/node-forget.ts')).nodeForget,
+        check: async () => (await import('../commands/node-check.ts')).nodeCheck,
+        'config show': async () => (await import('../commands/node-config-show.ts')).nodeConfigShow,
       },
     },
     cluster: {
       about: 'create a cluster, set its policy, add and remove nodes, and replace its key',
       verbs: {
-        apply: clusterApply,
-        export: clusterExport,
-        init: clusterInit,
-        invite: clusterInvite,
-        invitations: clusterInvitations,
-        remove: clusterRemove,
-        rekey: clusterRekey,
+        apply: async () => (await import('../commands/cluster-apply.ts')).clusterApply,
+        export: async () => (await import('../commands/cluster-export.ts')).clusterExport,
+        init: async () => (await import('../commands/cluster-init.ts')).clusterInit,
+        invite: async () => (await import('../commands/cluster-invite.ts')).clusterInvite,
+        invitations: async () => (await import('../commands/cluster-invitations.ts')).clusterInvitations,
+        remove: async () => (await import('../commands/cluster-remove.ts')).clusterRemove,
+        rekey: async () => (await import('../commands/cluster-rekey.ts')).clusterRekey,
       },
     },
     token: {
       about: 'create, list, replace and revoke tokens',
-      verbs: { mint: tokenMint, list: tokenList, replace: tokenReplace, revoke: tokenRevoke },
+      verbs: {
+        mint: async () => (await import('../commands/token-mint.ts')).tokenMint,
+        list: async () => (await import('../commands/token-list.ts')).tokenList,
+        replace: async () => (await import('../commands/token-replace.ts')).tokenReplace,
+        revoke: async () => (await import('../commands/token-revoke.ts')).tokenRevoke,
+      },
     },
     service: {
       about: 'say who may call a service, approve its tools, restart, create and remove it',
       verbs: {
-        allow: serviceAllow,
-        disable: serviceDisable,
-        enable: serviceEnable,
-        restart: serviceRestart,
-        watchers: serviceWatchers,
-        approval: serviceApproval,
-        approve: serviceApprove,
-        create: serviceCreate,
-        list: serviceList,
-        info: serviceInfo,
-        rotate: serviceRotate,
-        update: serviceUpdate,
-        remove: serviceRemove,
+        allow: async () => (await import('../commands/service-allow.ts')).serviceAllow,
+        disable: async () => (await import('../commands/service-disable.ts')).serviceDisable,
+        enable: async () => (await import('../commands/service-enable.ts')).serviceEnable,
+        restart: async () => (await import('../commands/service-restart.ts')).serviceRestart,
+        watchers: async () => (await import('../commands/service-watchers.ts')).serviceWatchers,
+        approval: async () => (await import('../commands/service-approval.ts')).serviceApproval,
+        approve: async () => (await import('../commands/service-approve.ts')).serviceApprove,
+        create: async () => (await import('../commands/service-create.ts')).serviceCreate,
+        list: async () => (await import('../commands/service-list.ts')).serviceList,
+        info: async () => (await import('../commands/service-info.ts')).serviceInfo,
+        rotate: async () => (await import('../commands/service-rotate.ts')).serviceRotate,
+        update: async () => (await import('../commands/service-update.ts')).serviceUpdate,
+        remove: async () => (await import('../commands/service-remove.ts')).serviceRemove,
       },
     },
-    can,
+    can: async () => (await import('../commands/can.ts')).can,
     audit: {
       about: 'show who changed and called what, and verify the logs of nodes',
-      verbs: { log: auditLog, verify: auditVerify },
+      verbs: {
+        log: async () => (await import('../commands/audit-log.ts')).auditLog,
+        verify: async () => (await import('../commands/audit-verify.ts')).auditVerify,
+      },
     },
-    links,
-    backup,
-    restore,
-    remove,
-    ban,
-    bans,
-    unban,
+    links: async () => (await import('../commands/links.ts')).links,
+    backup: async () => (await import('../commands/backup.ts')).backup,
+    restore: async () => (await import('../commands/restore.ts')).restore,
+    remove: async () => (await import('../commands/remove.ts')).remove,
+    ban: async () => (await import('../commands/ban.ts')).ban,
+    bans: async () => (await import('../commands/bans.ts')).bans,
+    unban: async () => (await import('../commands/unban.ts')).unban,
   },
   'For scripts and shells:': {
-    mcp,
-    resolve,
-    watch,
-    whoami,
+    mcp: async () => (await import('../commands/mcp.ts')).mcp,
+    resolve: async () => (await import('../commands/resolve.ts')).resolve,
+    watch: async () => (await import('../commands/watch.ts')).watch,
+    whoami: async () => (await import('../commands/whoami.ts')).whoami,
     context: {
       about: 'save the nodes of several clusters under names',
-      verbs: { add: contextAdd, use: contextUse, list: contextList, remove: contextRemove },
+      verbs: {
+        add: async () => (await import('../commands/context-add.ts')).contextAdd,
+        use: async () => (await import('../commands/context-use.ts')).contextUse,
+        list: async () => (await import('../commands/context-list.ts')).contextList,
+        remove: async () => (await import('../commands/context-remove.ts')).contextRemove,
+      },
     },
-    completion,
-    version,
+    completion: async () => (await import('../commands/completion.ts')).completion,
+    version: async () => (await import('../commands/version.ts')).version,
   },
   'With key files, in the terms of the API:': {
-    register,
-    update,
-    deregister,
-    keys: { about: 'create and show keys', verbs: { new: keysNew, show: keysShow, derive: keysDerive } },
-    developer: { about: 'register and show developers', verbs: { register: developerRegister, show: developerShow } },
+    register: async () => (await import('../commands/register.ts')).register,
+    update: async () => (await import('../commands/update.ts')).update,
+    deregister: async () => (await import('../commands/deregister.ts')).deregister,
+    keys: {
+      about: 'create and show keys',
+      verbs: {
+        new: async () => (await import('../commands/keys-new.ts')).keysNew,
+        show: async () => (await import('../commands/keys-show.ts')).keysShow,
+        derive: async () => (await import('../commands/keys-derive.ts')).keysDerive,
+      },
+    },
+    developer: {
+      about: 'register and show developers',
+      verbs: {
+        register: async () => (await import('../commands/developer-register.ts')).developerRegister,
+        show: async () => (await import('../commands/developer-show.ts')).developerShow,
+      },
+    },
     handle: {
       about: 'claim and release the handle of a developer',
-      verbs: { claim: handleClaim, release: handleRelease },
+      verbs: {
+        claim: async () => (await import('../commands/handle-claim.ts')).handleClaim,
+        release: async () => (await import('../commands/handle-release.ts')).handleRelease,
+      },
     },
-    name: { about: 'bind and release full names (handle/name)', verbs: { bind: nameBind, release: nameRelease } },
+    name: {
+      about: 'bind and release full names (handle/name)',
+      verbs: {
+        bind: async () => (await import('../commands/name-bind.ts')).nameBind,
+        release: async () => (await import('../commands/name-release.ts')).nameRelease,
+      },
+    },
   },
 }

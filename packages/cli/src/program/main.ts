@@ -1,32 +1,24 @@
 import { constants } from 'node:os'
 import { RollcallError } from '@rollcall/client'
-import { nodeStart } from '../commands/node-start.ts'
 import { namedDataFolder } from '../local/data-folder.ts'
 import { CheckedOutput } from '../output/checked-output.ts'
 import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
 import { Changes } from './changes.ts'
 import { Context, type Streams } from './context.ts'
 import { CommandError, candidateLines, OutputError, reportOf, reportText } from './failure.ts'
-import { type Commands, makeProgram } from './program.ts'
+import { loadCommands, wordsOf } from './load-commands.ts'
+import { makeProgram } from './program.ts'
 import { onStopSignal } from './signals.ts'
 
 const LINGER_MS = 300
 
-/** A node and an editor's bridge need none of the other commands, which take time to load and stay in memory. */
-const commandsFor = async ([first, second]: readonly string[]): Promise<Commands> => {
-  if (first === 'node' && second === 'start') return { '': { node: { about: '', verbs: { start: nodeStart } } } }
-  if (first === 'mcp') return { '': { mcp: (await import('../commands/mcp.ts')).mcp } }
-  return (await import('./commands.ts')).COMMANDS
-}
-
 /** Runs the command line of this process. Resolves with the exit code of `runCommand`. */
 export const main = async (args: readonly string[]): Promise<number> => {
   const { stdout, stderr, env: environment } = process
-  const names = Object.values(await commandsFor(args)).flatMap(Object.keys)
-  const name = args.find((arg) => names.includes(arg))
+  const [name, verb] = wordsOf(withoutCarriageReturns(args))
   // The output of `run` and of a node is only a log, and no supervisor would restart one that exits with 0. `mcp` must still end its
   // session when its editor has gone, and may be saving the only refresh token that works.
-  const outlivesOutput = name === 'run' || name === 'mcp' || (name === 'node' && args.includes('start'))
+  const outlivesOutput = name === 'run' || name === 'mcp' || (name === 'node' && verb === 'start')
   const output = outlivesOutput ? undefined : new CheckedOutput(stdout)
   // A closed terminal must not end `run` before its goodbye.
   for (const stream of [stdout, stderr]) stream.on('error', () => undefined)
@@ -59,7 +51,7 @@ export const runCommand = async (
   })
   const nodeData = await namedDataFolder(streams.environment)
   const program = makeProgram(
-    await commandsFor(args),
+    await loadCommands(wordsOf(withoutCarriageReturns(args))),
     (options) => {
       context = new Context(options, { ...streams, nodeData, changes })
       return context

@@ -1,5 +1,5 @@
 /** Builds the command line from a table of commands. */
-import { unknownVariables } from '@rollcall/node/variables'
+import { otherVariables } from '@rollcall/node/variable-names'
 import { type Argument, Command, type Option, type OutputConfiguration } from 'commander'
 import { VERSION } from '../version.ts'
 import type { CommonOptions, Context } from './context.ts'
@@ -12,27 +12,16 @@ import { collect } from './options.ts'
  */
 export type Verb = (command: Command) => (context: Context, ...args: never[]) => Promise<number | undefined>
 
-interface Group {
+export interface Group<V = Verb> {
   readonly about: string
-  readonly verbs: Readonly<Record<string, Verb>>
+  readonly verbs: Readonly<Record<string, V>>
 }
 
 /** Commands by their heading in the help, in its order. */
-export type Commands = Readonly<Record<string, Readonly<Record<string, Verb | Group>>>>
+export type Commands<V = Verb> = Readonly<Record<string, Readonly<Record<string, V | Group<V>>>>>
 
-export const makeProgram = (
-  table: Commands,
-  contextOf: (options: CommonOptions) => Context,
-  exitWith: (code: number) => void,
-  output: OutputConfiguration = {},
-  { hasVersionValue = false }: { readonly hasVersionValue?: boolean } = {},
-): Command => {
-  const program = new Command('rollcall')
-    .configureOutput(output)
-    .description(
-      'A distributed registry for AI agents, MCP servers and services, in which what is listed is alive. MCP is the protocol with which editors and models call tools.',
-    )
-    .version(VERSION, hasVersionValue ? '-V' : '-V, --version', 'print the version')
+export const withGlobalOptions = (program: Command): Command =>
+  program
     .option('--registry <url>', 'URL of a node; repeatable, later ones are fallbacks', collect)
     .option('--context <name>', 'saved context whose nodes to use')
     .option('--key <file>', 'key file (default: $ROLLCALL_KEY or ~/.rollcall/key.json)')
@@ -43,6 +32,21 @@ export const makeProgram = (
     .option('--token-file <file>', 'file with that token')
     .option('--json', 'print JSON')
     .option('-q, --quiet', 'print only essential values, for scripts')
+
+export const makeProgram = (
+  table: Commands,
+  contextOf: (options: CommonOptions) => Context,
+  exitWith: (code: number) => void,
+  output: OutputConfiguration = {},
+  { hasVersionValue = false }: { readonly hasVersionValue?: boolean } = {},
+): Command => {
+  const program = withGlobalOptions(
+    new Command('rollcall').version(VERSION, hasVersionValue ? '-V' : '-V, --version', 'print the version'),
+  )
+    .configureOutput(output)
+    .description(
+      'A distributed registry for AI agents, MCP servers and services, in which what is listed is alive. MCP is the protocol with which editors and models call tools.',
+    )
     .helpOption('-h, --help', 'print help')
     .configureHelp({ showGlobalOptions: true })
     .exitOverride()
@@ -54,7 +58,7 @@ export const makeProgram = (
     command.addHelpText('after', () => examplesText(pathOf(command)))
     command.action(async (...args: unknown[]) => {
       const context = contextOf(program.opts<CommonOptions>())
-      if (!REPORT_VARIABLES.has(pathOf(command).join(' '))) warnOfMistypedVariables(context)
+      if (!REPORT_VARIABLES.has(pathOf(command).join(' '))) await warnOfMistypedVariables(context)
       exitWith((await action(context, ...(args as never[]))) ?? 0)
     })
   }
@@ -83,7 +87,9 @@ export const makeProgram = (
 const REPORT_VARIABLES: ReadonlySet<string> = new Set(['node start', 'node check', 'node config show'])
 
 /** A variable that resembles none of ours may belong to the user's own program. */
-const warnOfMistypedVariables = (context: Context): void => {
+const warnOfMistypedVariables = async (context: Context): Promise<void> => {
+  if (otherVariables(context.environment).length === 0) return
+  const { unknownVariables } = await import('@rollcall/node/variables')
   for (const { meant, warning } of unknownVariables(context.environment)) if (meant !== undefined) context.warn(warning)
 }
 

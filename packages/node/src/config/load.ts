@@ -8,7 +8,8 @@ import { contradictions } from './relations.ts'
 import { type Config, SETTINGS, type SettingKey } from './settings.ts'
 import { fromEnvironment, fromFile, fromFlags, type NodeOptions } from './sources.ts'
 import { describeAllowed, readValue, showValue } from './values.ts'
-import { type Environment, unknownVariables } from './variables.ts'
+import type { Environment } from './variable-names.ts'
+import { unknownVariables } from './variables.ts'
 
 /** The difference between the defaults of the idle limit of sessions and of the threshold. */
 const IDLE_MARGIN_SECONDS = 60

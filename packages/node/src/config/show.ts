@@ -3,7 +3,7 @@ import { type LoadedConfig, loadConfig } from './load.ts'
 import { SETTINGS } from './settings.ts'
 import type { NodeOptions } from './sources.ts'
 import { showValue } from './values.ts'
-import type { Environment } from './variables.ts'
+import type { Environment } from './variable-names.ts'
 
 /** One line of `rollcall node config show`. */
 export interface ShownSetting {

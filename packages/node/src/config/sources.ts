@@ -5,7 +5,7 @@ import { TomlError } from 'smol-toml'
 import { nearest } from './nearest.ts'
 import { SETTINGS, type SettingKey } from './settings.ts'
 import { readTomlFile } from './toml-file.ts'
-import { type Environment, environmentName, isServiceLink, PREFIX, variablesIn } from './variables.ts'
+import { type Environment, environmentName, isServiceLink, PREFIX, variablesIn } from './variable-names.ts'
 
 /** Unvalidated value with a description of its source. */
 export interface Given {
