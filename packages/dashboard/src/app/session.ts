@@ -27,7 +27,8 @@ export interface Session {
 
 const TIMEOUT_MS = 5_000
 const RENEW_AHEAD_MS = 30_000
-const DAY_MS = 86_400_000
+/** A page may ask nothing for hours, and a node that everybody may read takes a revoked token for none. */
+const CHECK_MS = 10_000
 /** Dispatched on the window after the token was replaced. */
 export const RENEWED = 'rollcall:renewed'
 
@@ -62,7 +63,8 @@ const ask = async (token: string | undefined): Promise<Session | undefined> => {
 const update = async (): Promise<void> => {
   const credentials = stored('credentials')
   let answer = await ask(credentials?.token)
-  const isEnding = answer?.rejection !== undefined || (answer?.remainingMs ?? DAY_MS) <= RENEW_AHEAD_MS
+  const isEnding =
+    answer?.rejection !== undefined || (answer?.remainingMs ?? Number.POSITIVE_INFINITY) <= RENEW_AHEAD_MS
   const renewed = isEnding && credentials && answer?.provider && (await renew(answer.provider, credentials))
   // The user may have logged out meanwhile.
   if (stored('credentials')?.token !== credentials?.token) return
@@ -77,9 +79,8 @@ const update = async (): Promise<void> => {
   }
   session = answer ?? session
   clearTimeout(timer)
-  const remainingMs = answer === undefined && credentials !== undefined ? RENEW_AHEAD_MS : answer?.remainingMs
-  if (remainingMs === undefined) return
-  timer = setTimeout(check, Math.min(DAY_MS, Math.max(remainingMs - RENEW_AHEAD_MS, remainingMs / 2, 1_000)))
+  const remainingMs = answer?.remainingMs ?? Number.POSITIVE_INFINITY
+  timer = setTimeout(check, Math.min(CHECK_MS, Math.max(remainingMs / 2, 1_000)))
 }
 
 const check = (): Promise<void> => {
