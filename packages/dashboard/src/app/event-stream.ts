@@ -6,8 +6,7 @@ import { fetchAsUser, RENEWED } from './session.ts'
 
 export interface StreamInit {
   /** Cursor of the last event that the caller has. */
-  readonly since?: string
-  readonly hasCluster?: boolean
+  readonly since: string | undefined
   /** `before` is the cursor of the event before this one. */
   onEvent(type: string, data: string, before: string | undefined): void
   onConnection?(isOpen: boolean): void
@@ -19,9 +18,9 @@ const RETRY_MS = 3_000
 /** The node reports its cluster every 2 s. A connection can end without an error, for example when a laptop changes its network. */
 const SILENCE_MS = 15_000
 
-/** Follows the events, and continues after the last one when a connection ends. Returns a function that stops it. */
+/** Follows the events and the cluster, and continues after the last one when a connection ends. Returns a function that stops it. */
 export const followEvents = (init: StreamInit): (() => void) => {
-  const { since, hasCluster = false, onEvent, onConnection, onUnavailable } = init
+  const { since, onEvent, onConnection, onUnavailable } = init
   let cursor = since
   let connection: AbortController | undefined
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -30,7 +29,6 @@ export const followEvents = (init: StreamInit): (() => void) => {
     connection?.abort()
   }
   const expectMore = (): void => {
-    if (!hasCluster) return
     clearTimeout(timer)
     timer = setTimeout(() => {
       onConnection?.(false)
@@ -38,7 +36,7 @@ export const followEvents = (init: StreamInit): (() => void) => {
     }, SILENCE_MS)
   }
   const read = async (signal: AbortSignal): Promise<'unavailable' | undefined> => {
-    const query = new URLSearchParams({ ...(hasCluster && { cluster: 'true' }), ...(cursor && { since: cursor }) })
+    const query = new URLSearchParams({ cluster: 'true', ...(cursor && { since: cursor }) })
     const request = { signal, cache: 'no-store', headers: { accept: 'text/event-stream' } } as const
     const { ok, status, body } = await fetchAsUser(`${PREFIX}/v1/events?${query}`, request)
     if (!ok || body === null) return status === 503 ? 'unavailable' : undefined

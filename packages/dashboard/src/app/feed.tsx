@@ -18,7 +18,7 @@ export const Feed = () => {
   const url = useUrl()
   const since = url.searchParams.get('since') ?? undefined
   const filter = url.searchParams.get('filter') ?? ''
-  return since === undefined ? <Newest filter={filter} /> : <FromPosition since={since} filter={filter} />
+  return since === undefined ? <Newest filter={filter} /> : <FromPosition key={since} since={since} filter={filter} />
 }
 
 const Newest = ({ filter }: { filter: string }) => {

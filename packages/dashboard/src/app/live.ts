@@ -3,7 +3,7 @@
 import type { EventSchema, Received } from '@rollcall/answers'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiError, type Cluster, type History, request } from './api.ts'
-import { followEvents } from './event-stream.ts'
+import { shareEvents } from './shared-stream.ts'
 
 export interface RegistryEvent extends Omit<Received<typeof EventSchema>, 'home_node'> {
   /** Cursor of the event before this one. A link with it leads to this event. */
@@ -87,8 +87,7 @@ const askJoiningNode = (): Promise<void> =>
   )
 
 export const connect = (): void => {
-  followEvents({
-    hasCluster: true,
+  shareEvents({
     onUnavailable: askJoiningNode,
     onConnection: (isConnected) => {
       update({ isConnected, waitsFor: undefined })
@@ -97,7 +96,8 @@ export const connect = (): void => {
     onEvent: (type, data, before) => {
       if (type === 'cluster') onCluster(data)
       const event = eventIn(type, data, before)
-      if (event !== undefined) update({ events: [event, ...live.events].slice(0, EVENTS_MAX) })
+      if (event !== undefined && !live.events.some(({ cursor }) => cursor === event.cursor))
+        update({ events: [event, ...live.events].slice(0, EVENTS_MAX) })
       if (event !== undefined || type === 'gap') reloadSoon()
     },
   })

@@ -1,8 +1,8 @@
 /** Follows the events from a position in the feed on, which a link names by its cursor. */
 
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { followEvents } from './event-stream.ts'
-import { eventIn, type RegistryEvent } from './live.ts'
+import { eventIn, type RegistryEvent, useLive } from './live.ts'
 
 /** Events to load. A link continues after the last one. */
 export const POSITION_EVENTS_MAX = 200
@@ -14,25 +14,27 @@ export interface Position {
   readonly isGone: boolean
 }
 
-const START: Position = { events: [], isGone: false }
-
-export const usePosition = (cursor: string | undefined): Position => {
-  const [position, setPosition] = useState(START)
+/** Its component needs the cursor as its key. */
+export const usePosition = (since: string): Position => {
+  const [position, setPosition] = useState<Position>({ events: [], isGone: false })
+  const cursor = useRef(since)
+  const { version } = useLive()
+  const isFull = position.events.length >= POSITION_EVENTS_MAX
+  // Each stream only catches up, so that the tab holds no connection. The first report of the cluster follows the past events.
   useEffect(() => {
-    setPosition(START)
-    if (cursor === undefined) return
-    const events: RegistryEvent[] = []
+    if (isFull) return
     const stop = followEvents({
-      since: cursor,
+      since: cursor.current,
       onEvent: (type, data, before) => {
-        if (type === 'gap' && events.length === 0) setPosition({ ...START, isGone: true })
         const event = eventIn(type, data, before)
-        if (event === undefined) return
-        if (events.push(event) >= POSITION_EVENTS_MAX) stop()
-        setPosition(({ isGone }) => ({ events: [...events], isGone }))
+        cursor.current = event?.cursor ?? before ?? since
+        if (type === 'cluster') stop()
+        if (type === 'gap') setPosition((old) => ({ ...old, isGone: old.isGone || old.events.length === 0 }))
+        if (event !== undefined)
+          setPosition((old) => ({ ...old, events: [...old.events, event].slice(0, POSITION_EVENTS_MAX) }))
       },
     })
     return stop
-  }, [cursor])
+  }, [version, isFull])
   return position
 }
