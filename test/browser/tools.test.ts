@@ -58,7 +58,7 @@ test('the catalog says what a service is for and whether I can use it, and leads
   t.after(books.close)
   const common = { url: books.url, callable: true }
   await watch([
-    { ...common, name: 'books', summary: 'Keeps <b>the</b>\u200b books.', callable: ['get_balance'] },
+    { ...common, name: 'books', summary: 'Keeps <b>the</b>\u200b books 👩\u200d💻.', callable: ['get_balance'] },
     { ...common, name: 'salaries', allow: ['payments'] },
     { ...common, name: 'keyed', headers: { 'X-Key': `\${caller.secret}` } },
   ])
@@ -79,7 +79,7 @@ test('the catalog says what a service is for and whether I can use it, and leads
   const held = []
   await page.route('**/v1/connections', (route) => held.push(route))
   await page.keyboard.press('Enter')
-  await row(/^books Keeps <b>the<\/b>⟨U\+200B⟩ books\. 2 yes healthy 1 payments/).waitFor()
+  await row(/^books Keeps <b>the<\/b>⟨U\+200B⟩ books 👩\u200d💻\. 2 yes healthy 1 payments/).waitFor()
   await row(/^salaries .* 2 no access healthy/).waitFor()
   await row(/^keyed .* needs your key/).waitFor()
   await eventually('the request for the connections', () => held.length > 0)

@@ -17,6 +17,7 @@ const VENDOR = {
   preact: '/dashboard/preact.js',
   'preact/hooks': '/dashboard/preact-hooks.js',
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
+  '@rollcall/protocol/revealed': '/dashboard/revealed-parts.js',
   '@rollcall/utils/editors': '/dashboard/editors.js',
   '@rollcall/utils/service-use': '/dashboard/service-use-words.js',
   '@rollcall/utils/under-parents': '/dashboard/under-parents.js',
