@@ -271,13 +271,13 @@ test('calls are counted and listed by service, tool and caller, with what is mis
   await until(10_000, 'the log', async () => (await ask('/v1/audit/calls?limit=4')).calls.every(isEnded))
   const page = await open('admin', '/services/payments/vault')
   await page.getByRole('link', { name: 'Who called which tool' }).click()
-  await headline(page, '3 calls with these filters in the last 24 hours. 1 failed.')
+  await headline(page, '3 calls with these filters in the last 24 hours. 1 refused.')
   const bars = await page.locator('.chart title').allTextContents()
   assert.equal(
     bars.reduce((sum, text) => sum + Number(/(\d+) calls?,/.exec(text)?.[1]), 0),
     3,
   )
-  await region(page, 'By tool').getByRole('link', { name: 'payments/vault:get_balance 1 failed 3' }).waitFor()
+  await region(page, 'By tool').getByRole('link', { name: 'payments/vault:get_balance 1 refused 3' }).waitFor()
   await region(page, 'By instance')
     .getByRole('link', { name: /vault: http.* 2 calls, .* mean \d+ ms/ })
     .waitFor()

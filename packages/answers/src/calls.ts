@@ -54,7 +54,13 @@ export const CallLogSchema = Type.Object({
 })
 export type CallLogJson = Static<typeof CallLogSchema>
 
-const COUNTS = { calls: Type.Integer(), failed: Type.Integer({ description: 'Those that did not end with ok.' }) }
+const COUNTS = {
+  calls: Type.Integer(),
+  failed: Type.Integer({ description: 'Those that ended with neither ok nor forbidden.' }),
+  refused: Type.Optional(
+    Type.Integer({ description: 'Those that ended with forbidden. A node of 0.5.0 counts them as failed.' }),
+  ),
+}
 
 export const CallSummarySchema = Type.Object({
   period_seconds: Type.Integer(),
@@ -82,7 +88,7 @@ export const CallSummarySchema = Type.Object({
         }),
         complete: Type.Boolean({ description: 'False if calls may be missing, so that these services may be in use.' }),
       },
-      { description: 'Callable services without a call. Absent with the filter tool, caller or request_id.' },
+      { description: 'Callable services without a call. Absent with the filter tool, caller, outcome or request_id.' },
     ),
   ),
   complete: Type.Boolean({ description: 'False if a node had more lines than it reads in 8 s.' }),

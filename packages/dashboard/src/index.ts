@@ -18,6 +18,7 @@ const VENDOR = {
   'preact/hooks': '/dashboard/preact-hooks.js',
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
   '@rollcall/protocol/revealed': '/dashboard/revealed-parts.js',
+  '@rollcall/utils/call-words': '/dashboard/call-words.js',
   '@rollcall/utils/editors': '/dashboard/editors.js',
   '@rollcall/utils/service-use': '/dashboard/service-use-words.js',
   '@rollcall/utils/under-parents': '/dashboard/under-parents.js',

@@ -1,4 +1,5 @@
 export * from './backoff.ts'
+export * from './call-words.ts'
 export * from './lru-map.ts'
 export * from './short-lived-map.ts'
 export * from './token-buckets.ts'

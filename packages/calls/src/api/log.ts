@@ -8,7 +8,6 @@ import {
   invalidField,
   isoTime,
   mapResult,
-  SUBJECT_CHARS_MAX,
   serviceFilter,
   type Values,
   withoutEmpty,
@@ -16,6 +15,7 @@ import {
 import { type Call, type Route, route } from '@rollcall/module'
 import { LIMITS, ok, type Result } from '@rollcall/protocol'
 import { AGE_MS_MAX, type Filter, PAGE_MAX, titleIn } from '../log/line.ts'
+import { callerFilter } from '../log/matches.ts'
 import { FIRST_CURSOR, type Merged, type MergedLines, type MergedLog, parseCursor } from '../log/merge.ts'
 import { guardJson } from '../log/recorder.ts'
 import { instancesJson, uncalledJson } from '../log/usage.ts'
@@ -25,20 +25,22 @@ import { ID_CHARS_MAX } from '../tool-id.ts'
 const RULES = { access: 'everyone', view: 'audit', cost: 'read', served: 'forwarded' } as const
 const WHO_SEES = 'A token sees its own calls, and those of the services of its teams. Admins see all.'
 
+/** More than any name has, because a page spells out its hidden characters. */
+const PASTED_CHARS_MAX = 4_000
+
 const FILTERS = {
   service: field.text(ID_CHARS_MAX, { description: 'NAME or TEAM/NAME, also of a service that was removed.' }),
-  tool: field.text(LIMITS.toolNameCharsMax),
-  caller: field.text(SUBJECT_CHARS_MAX, {
-    description: 'The subject of an actor, the name of a person, or the note of a token.',
+  tool: field.text(PASTED_CHARS_MAX, { description: 'TOOL or TEAM/NAME:TOOL.' }),
+  caller: field.text(PASTED_CHARS_MAX, {
+    description:
+      'The subject of an actor, the name of a person, or the note or id of a token. Also as the dashboard prints it.',
   }),
+  outcome: field.text(100, { description: 'ok, failed, refused, or a single outcome or refusal.' }),
   request_id: field.text(LIMITS.requestIdCharsMax, {
     description: 'As the caller got it, in an error or in X-Request-Id.',
   }),
   since_seconds: field.count({ description: 'Only calls of this many past seconds. Default: all.' }),
 }
-
-/** Never compared with names, because a person could choose the subject of another as their name. An issuer need not be a URL. */
-const SUBJECT = /^(?:token:\S+|cluster key)$|\S#/i
 
 const CURSOR = field.convert(
   field.text(8_000, {
@@ -122,12 +124,28 @@ const filterOf = ({
   const { id, subject } = principal
   if (id === ANONYMOUS.id) return scopeDenial(principal, 'search', 'only its caller, its team and admins see a call')
   return mapResult(query.service === '' ? ok({}) : serviceFilter(registry, query.service), (service) => ({
-    ...withoutEmpty({ ...service, tool: query.tool, requestId: query.request_id }),
-    ...withoutEmpty(SUBJECT.test(query.caller) ? { subject: query.caller } : { note: query.caller }),
+    ...withoutEmpty({
+      ...withTool(registry, service, query.tool),
+      outcome: query.outcome.toLowerCase().replaceAll(' ', '_'),
+      requestId: query.request_id,
+    }),
+    ...callerFilter(query.caller),
     ...(!isOperator(principal) && { reader: { subject, teams: [...membershipsOf(principal)] } }),
     sinceMs: query.since_seconds === 0 ? 0 : clock.wallMs() - 1_000 * query.since_seconds,
     limit: 0,
   }))
+}
+
+type OfService = { readonly team?: string | undefined; readonly name?: string | undefined }
+
+/** Splits `TEAM/NAME:TOOL`. Any other text stays whole, because the name of a tool can have a colon. */
+const withTool = (registry: Registry, service: OfService, text: string): OfService & { readonly tool: string } => {
+  const [, title, tool = ''] = /^([^:/]+\/[^:]+):(.+)$/s.exec(text) ?? []
+  const named = title === undefined ? undefined : serviceFilter(registry, title)
+  if (!named?.ok) return { ...service, tool: text }
+  const { team, name } = { ...named.value, ...service }
+  const isOther = team !== named.value.team || name !== named.value.name
+  return { team, name, tool: isOther ? text : tool }
 }
 
 const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unanswered' | 'outdated' | 'gaps'> => ({

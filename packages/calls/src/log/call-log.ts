@@ -7,12 +7,12 @@ import {
   fromBytes,
   type Gap,
   Line,
-  matches,
   PAGE_VERSION,
   type Page,
   type Position,
   toBytes,
 } from './line.ts'
+import { matches } from './matches.ts'
 import { Counter } from './summary.ts'
 
 type LogHost = Pick<CallsHost, 'rows' | 'clock' | 'log' | 'metrics'> & { readonly gaps?: () => Gap[] }

@@ -1,6 +1,6 @@
 /** A line of the log of calls, as it is stored and sent to peers. It has neither arguments nor results. */
 import type { Registry } from '@rollcall/core'
-import { foldText, fromUtf8, parseDeveloperId, parseJsonObject, WALL_MS_MAX } from '@rollcall/protocol'
+import { fromUtf8, parseDeveloperId, parseJsonObject, WALL_MS_MAX } from '@rollcall/protocol'
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { Value } from '@sinclair/typebox/value'
 
@@ -52,6 +52,8 @@ export const Filter = Type.Object({
   tool: Type.Optional(Type.String()),
   subject: Type.Optional(Type.String()),
   note: Type.Optional(Type.String()),
+  /** An outcome, its kind, or a refusal. Since `PAGE_VERSION` 2. */
+  outcome: Type.Optional(Type.String()),
   requestId: Type.Optional(Type.String()),
   /** Asks for the finished calls after this one, oldest first. */
   after: Type.Optional(Position),
@@ -66,6 +68,8 @@ const Count = Type.Object({
   key: Type.Array(Type.String()),
   calls: Type.Integer(),
   failed: Type.Integer(),
+  /** A node of 0.5.0 counts these as failed. */
+  refused: Type.Optional(Type.Integer()),
   /** Only of instances. */
   time: Type.Optional(Type.Object({ totalMs: Type.Integer(), maxMs: Type.Integer() })),
 })
@@ -86,7 +90,7 @@ const Gap = Type.Object({ nodeId: Type.String(), name: Type.String(), goneMs: Ms
 export type Gap = Static<typeof Gap>
 
 /** Raise it with each new filter. A node ignores the filters that it does not know, and the one that asks must notice that. */
-export const PAGE_VERSION = 1
+export const PAGE_VERSION = 2
 
 export const Page = Type.Object({
   /** A node of 0.5.0 ignores some pages without it. */
@@ -102,15 +106,6 @@ export const Page = Type.Object({
   gaps: Type.Optional(Type.Array(Gap)),
 })
 export type Page = Static<typeof Page>
-
-export const matches = (line: Line, { team, name, tool, subject, note, requestId, reader }: Filter): boolean =>
-  (tool ?? line.tool) === line.tool &&
-  (subject ?? line.subject) === line.subject &&
-  (requestId ?? line.requestId) === line.requestId &&
-  (note === undefined || foldText(line.note) === foldText(note)) &&
-  (reader === undefined || line.subject === reader.subject || reader.teams.includes(line.team)) &&
-  (team === undefined || line.team === team) &&
-  (name === undefined || foldText(line.service) === foldText(name))
 
 export const titleIn = ({ cluster, names }: Registry, line: Pick<Line, 'team' | 'service'>): string => {
   const id = parseDeveloperId(line.team)

@@ -6,6 +6,7 @@ import type { CatalogService } from '@rollcall/core'
 import { ANONYMOUS, addressOf, type EntityView, isPrivate } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import { cutText, type Failure, MAY_WRITE } from '@rollcall/protocol'
+import { kindOfOutcome } from '@rollcall/utils'
 import type { CallsHost } from '../host.ts'
 import { watcherNameOf } from '../logins/links.ts'
 import type { GuardVerdict } from '../sending/guards.ts'
@@ -55,8 +56,7 @@ export class CallRecorder {
       metrics.count('tool_call_seconds_total', { outcome }, (clock.monotonicMs() - startedMs) / 1_000)
       if (logged === undefined || called === undefined) return
       const service = titleIn(registry, { team: called.service.developerId ?? '', service: called.service.name })
-      const kind = outcome === 'forbidden' ? 'refused' : outcome === 'ok' || outcome === 'resumable' ? 'ok' : 'failed'
-      metrics.count('service_calls_total', { service: this.#labelOf(service), outcome: kind })
+      metrics.count('service_calls_total', { service: this.#labelOf(service), outcome: kindOfOutcome(outcome) })
     }
     return { id: logged?.id ?? randomUUID(), end }
   }

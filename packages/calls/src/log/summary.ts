@@ -1,6 +1,7 @@
 /** Counts calls by time, service, tool, caller and instance. Each node counts its own lines, and the one that was asked adds them up. */
 import { createHash } from 'node:crypto'
 import { foldText } from '@rollcall/protocol'
+import { kindOfOutcome } from '@rollcall/utils'
 import type { Count, Line, Summary } from './line.ts'
 
 /** Of each list that a node sends. The counts of smaller groups can therefore be too low. */
@@ -21,10 +22,11 @@ export class Counter {
   readonly #called = new Set<string>()
 
   addLine(
-    { atMs, team, service, tool, subject, note, outcome, instance, durationMs = 0 }: Line,
+    { atMs, team, service, tool, subject, note, outcome = 'unfinished', instance, durationMs = 0 }: Line,
     periodMs: number,
   ): void {
-    const counts = { calls: 1, failed: Number(outcome !== undefined && outcome !== 'ok' && outcome !== 'resumable') }
+    const kind = kindOfOutcome(outcome)
+    const counts = { calls: 1, failed: Number(kind === 'failed'), refused: Number(kind === 'refused') }
     this.#add('times', { key: [String(atMs - (atMs % periodMs))], ...counts })
     this.#add('services', { key: [team, service], ...counts })
     this.#add('tools', { key: [team, service, tool], ...counts })
@@ -53,12 +55,17 @@ export class Counter {
     }
   }
 
-  #add(list: List, { key, calls, failed, time }: Count): void {
+  #add(list: List, { key, calls, failed, refused = 0, time }: Count): void {
     const counts = this.#lists.get(list)
     const known = counts?.get(key.join('\n'))
-    if (known !== undefined) Object.assign(known, { calls: known.calls + calls, failed: known.failed + failed })
+    if (known !== undefined)
+      Object.assign(known, {
+        calls: known.calls + calls,
+        failed: known.failed + failed,
+        refused: (known.refused ?? 0) + refused,
+      })
     else if (counts !== undefined && counts.size < COUNTED_MAX)
-      counts.set(key.join('\n'), { key, calls, failed, ...(time && { time }) })
+      counts.set(key.join('\n'), { key, calls, failed, refused, ...(time && { time }) })
     if (known?.time && time)
       known.time = { totalMs: known.time.totalMs + time.totalMs, maxMs: Math.max(known.time.maxMs, time.maxMs) }
   }

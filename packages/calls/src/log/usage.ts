@@ -13,12 +13,13 @@ export const instancesJson = (
   { instances }: MergedSummary,
 ): Required<CallSummaryJson>['instances'] =>
   instances
-    .map(({ key: [team = '', service = '', id = '', name = ''], calls, failed, time }) => ({
+    .map(({ key: [team = '', service = '', id = '', name = ''], calls, failed, refused = 0, time }) => ({
       service: titleIn(registry, { team, service }),
       id,
       name,
       calls,
       failed,
+      refused,
       mean_ms: Math.round((time?.totalMs ?? 0) / calls),
       max_ms: time?.maxMs ?? 0,
     }))
@@ -30,7 +31,8 @@ export const uncalledJson = (
   filter: Filter,
   found: MergedSummary,
 ): CallSummaryJson['uncalled'] => {
-  if ((filter.tool ?? filter.subject ?? filter.note ?? filter.requestId) !== undefined) return undefined
+  if ((filter.tool ?? filter.subject ?? filter.note ?? filter.outcome ?? filter.requestId) !== undefined)
+    return undefined
   const called = new Set(found.called)
   const uncalled = offers
     .all()

@@ -72,7 +72,7 @@ test('the summary and the metrics count calls by service', async () => {
   await cluster.command('service disable payments/workshop:echo', { ROLLCALL_TOKEN: admin })
   for (const model of models) await model.call('workshop:echo', { text: 'hi' })
   const { services, tools, callers, times } = await read('service=workshop&since_seconds=3600', '/summary')
-  assert.deepEqual(services, [{ service: 'payments/workshop', calls: 3, failed: 2 }])
+  assert.deepEqual(services, [{ service: 'payments/workshop', calls: 3, failed: 0, refused: 2 }])
   assert.deepEqual(
     tools.map(({ tool, calls }) => [tool, calls]),
     [

@@ -7,8 +7,8 @@ const GROUPS_MAX = 200
 
 export const summaryLines = ({ services, instances = [], uncalled, complete }: CallSummaryJson): readonly string[] => [
   ...section(
-    ['SERVICE', 'CALLS', 'FAILED OR REFUSED'],
-    services.map(({ service, calls, failed }) => [service, `${calls}`, `${failed}`]),
+    ['SERVICE', 'CALLS', 'FAILED', 'REFUSED'],
+    services.map(({ service, calls, failed, refused = 0 }) => [service, `${calls}`, `${failed}`, `${refused}`]),
   ),
   ...section(
     ['SERVICE', 'INSTANCE', 'CALLS', 'FAILED', 'MEAN', 'LONGEST'],

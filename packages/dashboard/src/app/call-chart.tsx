@@ -34,6 +34,9 @@ export const CallChart = ({ summary: { times, period_seconds: period }, seconds,
         <span class="ribbon">
           <i class="silent" /> failed
         </span>
+        <span class="ribbon">
+          <i class="stopped" /> refused
+        </span>
         <span class="scale num">{scale}</span>
       </div>
       <svg
@@ -43,12 +46,19 @@ export const CallChart = ({ summary: { times, period_seconds: period }, seconds,
         role="img"
         aria-label={`Calls over time, ${scale}`}
       >
-        {times.map(({ at, calls, failed }) => {
+        {times.map(({ at, calls, failed, refused = 0 }) => {
           const x = Date.parse(at) / periodMs - first + (1 - WIDTH) / 2
           return (
             <g key={at}>
-              <title>{`${clockTime(at, nowMs)}: ${plural(calls, 'call')}, ${failed.toLocaleString('en-US')} failed`}</title>
+              <title>{`${clockTime(at, nowMs)}: ${plural(calls, 'call')}, ${failed.toLocaleString('en-US')} failed, ${refused.toLocaleString('en-US')} refused`}</title>
               <rect x={x} width={WIDTH} y={1 - heightOf(calls)} height={heightOf(calls)} />
+              <rect
+                class="refused"
+                x={x}
+                width={WIDTH}
+                y={1 - heightOf(failed + refused)}
+                height={heightOf(failed + refused)}
+              />
               <rect class="failed" x={x} width={WIDTH} y={1 - heightOf(failed)} height={heightOf(failed)} />
             </g>
           )

@@ -3,7 +3,13 @@ import type { JSX, TargetedSubmitEvent } from 'preact'
 import { callsPath, FILTERS, SPANS, spanOf } from './call-query.ts'
 import { Link, navigate } from './router.tsx'
 
-const LABELS = { service: 'Service', tool: 'Tool', caller: 'Caller', request_id: 'Request id' } as const
+const LABELS = {
+  service: 'Service',
+  tool: 'Tool',
+  caller: 'Caller',
+  outcome: 'Outcome',
+  request_id: 'Request id',
+} as const
 
 export const CallFilters = ({ query, onRefresh }: { query: URLSearchParams; onRefresh: () => void }): JSX.Element => {
   const onSubmit = (event: TargetedSubmitEvent<HTMLFormElement>): void => {
@@ -40,9 +46,15 @@ export const CallFilters = ({ query, onRefresh }: { query: URLSearchParams; onRe
           aria-label={LABELS[name]}
           placeholder={LABELS[name]}
           autoComplete="off"
+          list={name === 'outcome' ? 'outcomes' : undefined}
           defaultValue={query.get(name) ?? ''}
         />
       ))}
+      <datalist id="outcomes">
+        {['ok', 'failed', 'refused'].map((kind) => (
+          <option key={kind} value={kind} />
+        ))}
+      </datalist>
       <button type="submit" class="button">
         Update
       </button>

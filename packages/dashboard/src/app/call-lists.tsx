@@ -1,4 +1,5 @@
 /** Calls counted by service, tool and caller, and single calls. */
+import { callerText, kindOfOutcome } from '@rollcall/utils/call-words'
 import type { JSX } from 'preact'
 import type { CallLog, CallSummary } from './api.ts'
 import { callsPath } from './call-query.ts'
@@ -9,23 +10,25 @@ import { useFirst } from './some.tsx'
 import { dateText, preciseTime } from './words.ts'
 
 const FIRST = 6
-/** The whole id of a token. */
-const ID_CHARS = 12
 /** A node sends no more of each list. */
 export const GROUPS_MAX = 200
 
-/** "laptop-7 (token 3fa9c2d107be)". Two callers can have the same note, so the start of the id stays. */
-const callerText = ({ subject, note }: { readonly subject: string; readonly note: string }): string => {
-  const [, token, id = subject] = /^(?:(token):|[^#]*#)(.*)$/s.exec(subject) ?? []
-  if (note === '') return token === undefined ? id : `token ${id.slice(0, ID_CHARS)}`
-  return `${note} (${token === undefined ? '' : 'token '}${id.slice(0, ID_CHARS)})`
-}
-
-interface Group {
-  readonly text: string
-  readonly filter: Readonly<Record<string, string>>
+interface Counts {
   readonly calls: number
   readonly failed: number
+  readonly refused?: number
+}
+
+export const Unsuccessful = ({ failed, refused = 0 }: Omit<Counts, 'calls'>): JSX.Element => (
+  <>
+    {failed === 0 ? null : <span class="tag warning">{failed.toLocaleString('en-US')} failed</span>}{' '}
+    {refused === 0 ? null : <span class="tag">{refused.toLocaleString('en-US')} refused</span>}{' '}
+  </>
+)
+
+interface Group extends Counts {
+  readonly text: string
+  readonly filter: Readonly<Record<string, string>>
 }
 
 export const CallGroups = ({ summary, query }: { summary: CallSummary; query: URLSearchParams }): JSX.Element => {
@@ -58,13 +61,13 @@ const Groups = ({
   return (
     <Section title={title} note={groups.length < GROUPS_MAX ? '' : `the ${GROUPS_MAX} with the most calls`}>
       <div class="rows counts">
-        {shown.map(({ text, filter, calls, failed }, at) => (
+        {shown.map(({ text, filter, calls, ...counts }, at) => (
           <Link key={at} href={callsPath(filter, query)}>
             <span>
               <Revealed text={text} />
             </span>{' '}
             <span class="num">
-              {failed === 0 ? null : <span class="tag warning">{failed.toLocaleString('en-US')} failed</span>}{' '}
+              <Unsuccessful {...counts} />
               {calls.toLocaleString('en-US')}
             </span>
           </Link>
@@ -75,8 +78,7 @@ const Groups = ({
   )
 }
 
-/** The summary counts every other outcome as failed. */
-const TONES: Readonly<Record<string, string>> = { ok: 'alive', resumable: 'alive', unfinished: 'stopped' }
+const TONES = { ok: 'alive', failed: 'silent', refused: 'stopped', unfinished: 'stopped' } as const
 
 const Detail = ({ label, text }: { label: string; text: string | undefined }): JSX.Element | null =>
   text === undefined ? null : (
@@ -99,7 +101,7 @@ export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
       </thead>
       <tbody>
         {calls.map(({ id, at, service, tool, outcome, actor, duration_ms: ms, node, ...more }) => (
-          <tr key={id} class={TONES[outcome] ?? 'silent'}>
+          <tr key={id} class={TONES[kindOfOutcome(outcome)]}>
             <td class="num" title={`Call ${id}`}>
               {dateText(Date.parse(at))}, {preciseTime(at)}
               <Detail label="Request" text={more.request_id} />

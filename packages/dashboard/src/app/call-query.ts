@@ -1,7 +1,7 @@
 /** Converts between the URL of the page of calls and the requests for it. */
 
 /** Parameters of the URL, which the API takes as they are. */
-export const FILTERS = ['service', 'tool', 'caller', 'request_id'] as const
+export const FILTERS = ['service', 'tool', 'caller', 'outcome', 'request_id'] as const
 
 export interface Span {
   /** Value of the parameter `since`. */

@@ -1,7 +1,7 @@
 /** How long the calls of each instance take, and which services have no calls. */
 import type { JSX } from 'preact'
 import type { CallSummary } from './api.ts'
-import { GROUPS_MAX } from './call-lists.tsx'
+import { GROUPS_MAX, Unsuccessful } from './call-lists.tsx'
 import { Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { agentPath, Link, servicePath } from './router.tsx'
@@ -17,13 +17,13 @@ export const InstanceTimes = ({ summary: { instances = [] } }: { summary: CallSu
   return shown.length === 0 ? null : (
     <Section title="By instance" note={note}>
       <div class="rows counts times">
-        {shown.map(({ service, id, name, calls, failed, mean_ms: meanMs, max_ms: maxMs }) => (
+        {shown.map(({ service, id, name, calls, mean_ms: meanMs, max_ms: maxMs, ...counts }) => (
           <Link key={`${id} ${name}`} href={agentPath(id)}>
             <span>
               <Revealed text={`${service}: ${name}`} />
             </span>{' '}
             <span class="num">
-              {failed === 0 ? null : <span class="tag warning">{failed.toLocaleString('en-US')} failed</span>}{' '}
+              <Unsuccessful {...counts} />
               {plural(calls, 'call')}, longest {maxMs.toLocaleString('en-US')} ms,{' '}
               <b>mean {meanMs.toLocaleString('en-US')} ms</b>
             </span>

@@ -86,11 +86,14 @@ const Report = (): JSX.Element => {
 }
 
 const headline = ({ times, complete, unanswered }: CallSummary, when: string): string => {
-  const sumOf = (count: 'calls' | 'failed'): number => times.reduce((sum, one) => sum + one[count], 0)
-  const [calls, failed, isWhole] = [sumOf('calls'), sumOf('failed'), complete && unanswered.length === 0]
+  const sumOf = (count: 'calls' | 'failed' | 'refused'): number =>
+    times.reduce((sum, one) => sum + (one[count] ?? 0), 0)
+  const calls = sumOf('calls')
+  const isWhole = complete && unanswered.length === 0
   if (calls === 0) return `No calls ${isWhole ? '' : 'found '}${when}.`
-  const failures = failed === 0 ? '' : ` ${failed.toLocaleString('en-US')} failed.`
-  return `${isWhole ? '' : 'At least '}${plural(calls, 'call')} ${when}.${failures}`
+  const sentenceOn = (kind: 'failed' | 'refused'): string =>
+    sumOf(kind) === 0 ? '' : ` ${sumOf(kind).toLocaleString('en-US')} ${kind}.`
+  return `${isWhole ? '' : 'At least '}${plural(calls, 'call')} ${when}.${sentenceOn('failed')}${sentenceOn('refused')}`
 }
 
 /** Returns a sentence for each reason why calls are missing. */
