@@ -1,12 +1,13 @@
 /** Tries the way of a call for `rollcall doctor`, from where the watcher runs. No tool runs, and no agent gets a task (R16). */
 import { reasonOf } from '@rollcall/client'
 import type { DiagnosisStep, StepName } from '@rollcall/protocol'
-import { hideSecrets, LoginRefused, listTools, type McpClient, Refused, untilAborted } from '@rollcall/upstream'
+import { hideSecrets, LoginRefused, Refused, untilAborted } from '@rollcall/upstream'
 import { dependsOnCaller, WatcherAccess } from './logins/access.ts'
 import { WATCHER } from './logins/caller-values.ts'
 import type { Connecting } from './logins/connecting.ts'
 import type { ServerLogins } from './logins/server-logins.ts'
 import type { CalledServer } from './sessions/called-server.ts'
+import { tryServer } from './try-server.ts'
 
 export interface Diagnosed {
   readonly server: CalledServer
@@ -61,11 +62,7 @@ const tryAddress = async (
   signal: AbortSignal,
 ): Promise<string> => {
   try {
-    if (server.agent !== undefined) return await server.agent.as(identity).tryAddress(signal)
-    if (server.target.openapi !== undefined) return await server.apiChannel(identity).tryAddress(signal)
-    const link = await server.open({ caller: WATCHER.caller, identity }, false, signal)
-    const { tools = [] } = await listTools(link.client as McpClient, signal).finally(() => link.release())
-    return `its server opens a session, and lists ${tools.length} tool${tools.length === 1 ? '' : 's'}`
+    return await tryServer(server, { caller: WATCHER.caller, identity }, signal)
   } catch (error) {
     const wantsLogin =
       error instanceof LoginRefused || (error instanceof Refused && error.failure.code === 'login_required')

@@ -116,7 +116,8 @@ export class ServedInstance {
     this.#entry = entry
     this.sessions = sessions
     this.#pipeline = new Pipeline(sessions, (incoming) => this.#admit(incoming))
-    this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, onReaderChange })
+    const server = (): CalledServer => this.#server(entry.description().agent !== undefined)
+    this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, server, onReaderChange })
     this.#taskIds = new TaskIds(instance, entry.taskKey, () => entry.target().address)
     this.#tasks = new AgentTasks(this.#taskIds, clock)
     this.#skills = new SkillReader(clock, logins)

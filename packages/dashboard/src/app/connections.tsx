@@ -115,7 +115,7 @@ const Actions = ({ connection, onChange }: Props): JSX.Element => {
     const { authorization_url: next } = await postStep<ConnectingJson>('/v1/connections', { service, instance, key })
     setKey('')
     onChange()
-    if (next === undefined) return 'Connected. Repeat your call.'
+    if (next === undefined) return 'Your key is saved. Repeat your call.'
     store('connecting', new URL(next).searchParams.get('state') ?? '')
     location.assign(next)
     return 'Opening the page of its provider…'

@@ -1,6 +1,7 @@
 /** Joins the calls of one entry with the accounts of its callers: who may go on, and whose sessions end when an account changes. */
 import type { Clock } from '@rollcall/client'
 import { type DeveloperId, fail, type JsonObject, type LoginRequest, type Result } from '@rollcall/protocol'
+import type { CalledServer } from '../sessions/called-server.ts'
 import { allReleased, atMost, type SessionPool } from '../sessions/pool.ts'
 import type { Session } from '../sessions/session.ts'
 import type { SessionEvent } from '../sessions/state.ts'
@@ -18,6 +19,7 @@ export interface AccountsInit {
   readonly store: LoginStore | undefined
   readonly clock: Clock
   readonly sessions: SessionPool
+  server(): CalledServer
   /** The credential with which the tools are read may be another one now. */
   onReaderChange(): void
 }

@@ -13,8 +13,10 @@ import {
 } from '@rollcall/protocol'
 import { hideSecrets } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
+import type { CalledServer } from '../sessions/called-server.ts'
 import { hasCallerSecret } from './caller-values.ts'
 import type { Saved } from './credential.ts'
+import { isKeyRefused } from './key-trial.ts'
 import type { Begun, Client, Provider } from './oauth.ts'
 import { keyIn } from './pasted-key.ts'
 import type { ServerLogins } from './server-logins.ts'
@@ -25,6 +27,7 @@ export interface ConnectingInit {
   readonly logins: ServerLogins
   readonly store: LoginStore
   readonly clock: Clock
+  server(): CalledServer
   onConnected(saved: Saved): void
 }
 
@@ -46,6 +49,11 @@ const NOT_BEGUN = fail(
   'forbidden',
   `this answer belongs to no login that you have begun: it is another caller's, was used already, or is older than ${ATTEMPT_MINUTES} minutes. Nothing was connected; begin again`,
 )
+const WRONG_KEY = fail(
+  'validation_failed',
+  'its server has refused this key, so it was not saved. Check the key, and enter it again',
+)
+const MOVED = fail('agent_error', 'its address has changed during the login; begin again')
 const ONLY_MEMBERS = fail('forbidden', 'only a member of its team can change the login that all callers share')
 
 export class Connecting {
@@ -71,10 +79,7 @@ export class Connecting {
         'validation_failed',
         kind === 'key' ? 'it needs a key, and none was given' : 'it takes no key, but a login by OAuth',
       )
-    if (request.step === 'key') {
-      const key = keyIn(request.key, logins.target.forCallers)
-      return this.#keyProblem(key) ?? this.#save(request, isOfMember, { key })
-    }
+    if (request.step === 'key') return this.#enter(request, isOfMember, keyIn(request.key, logins.target.forCallers))
     try {
       if (request.step === 'begin') return await this.#begin(request.caller, request.redirectUri)
       return request.step === 'finish' ? await this.#finish(request, isOfMember) : NOT_BEGUN
@@ -106,6 +111,15 @@ export class Connecting {
     for (const held of [logins.heldFor(request.caller), store.of(logins.hashes.service).get(request.caller)])
       if (held !== undefined) await store.end(held)
     return this.#shown(request)
+  }
+
+  async #enter(request: LoginRequest, isOfMember: boolean, key: string): Promise<Result<JsonObject>> {
+    const { logins, server } = this.#init
+    const problem = this.#keyProblem(key)
+    if (problem !== undefined) return problem
+    const saved = this.#savedOf(request, isOfMember, { key })
+    if (await isKeyRefused(server(), logins, request, saved)) return WRONG_KEY
+    return saved.server === logins.hashes.server ? this.#save(request, saved) : MOVED
   }
 
   #keyProblem(key: string): Failure | undefined {
@@ -167,23 +181,25 @@ export class Connecting {
     if (clock.monotonicMs() - attempt.atMs > ATTEMPT_MINUTES * 60_000) return NOT_BEGUN
     const { finishOAuth } = await import('./oauth.ts')
     const grant = await finishOAuth(logins.server, attempt.begun, request, clock.wallMs())
-    if (attempt.server !== logins.hashes.server)
-      return fail('agent_error', 'its address has changed during the login; begin again')
-    return this.#save(request, isOfMember, { grant })
+    if (attempt.server !== logins.hashes.server) return MOVED
+    return this.#save(request, this.#savedOf(request, isOfMember, { grant }))
   }
 
-  async #save(
-    request: LoginRequest,
+  #savedOf(
+    { caller, callerName, endedAtMs }: LoginRequest,
     isOfMember: boolean,
     secret: Pick<Saved, 'key' | 'grant'>,
-  ): Promise<Result<JsonObject>> {
-    const { logins, store, clock, onConnected } = this.#init
-    const { caller, callerName, endedAtMs } = request
-    if (logins.heldFor(caller) === undefined && store.of(logins.hashes.service).size >= PEOPLE_MAX)
-      return fail('rate_limited', `its watcher already holds the logins of ${PEOPLE_MAX} callers`)
+  ): Saved {
+    const { logins, clock } = this.#init
     const [isShared, nowMs] = [logins.kind === 'shared', clock.wallMs()]
     const times = { endedAtMs, connectedAtMs: nowMs, usedAtMs: nowMs }
-    const saved: Saved = { format: 1, ...logins.hashes, caller, callerName, isShared, isOfMember, ...times, ...secret }
+    return { format: 1, ...logins.hashes, caller, callerName, isShared, isOfMember, ...times, ...secret }
+  }
+
+  async #save(request: LoginRequest, saved: Saved): Promise<Result<JsonObject>> {
+    const { logins, store, onConnected } = this.#init
+    if (logins.heldFor(request.caller) === undefined && store.of(logins.hashes.service).size >= PEOPLE_MAX)
+      return fail('rate_limited', `its watcher already holds the logins of ${PEOPLE_MAX} callers`)
     try {
       await store.add(saved)
     } catch (error) {
