@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startAgent } from '../../packages/calls/test/nodes/support/agent.ts'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
+import { startLedger, toolOf } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { browserMissing, faultsOf, launchBrowser } from './page.ts'
 
 const { b, support, server, byHand, watch, listed } = await company([])
@@ -55,6 +56,43 @@ test('the dashboard keeps all digits of an argument and of a result', { skip: br
   await page.getByRole('button', { name: 'Call', exact: true }).click()
   await page.getByRole('button', { name: 'Call it' }).click()
   assert.match(await page.locator('.try pre').textContent(), /"parcel": ?1311768467463790321\b/)
+})
+
+test('the form lists inner fields, drafts a call, and shows both the text and the structured result', {
+  skip: browserMissing,
+}, async (t) => {
+  const shop = await startLedger()
+  t.after(shop.close)
+  const $defs = {
+    Size: { enum: ['S', 'M'], type: 'string' },
+    Line: {
+      type: 'object',
+      properties: { size: { $ref: '#/$defs/Size', description: '<b>EU</b>' } },
+      required: ['size'],
+    },
+  }
+  const inputSchema = { type: 'object', $defs, properties: { line: { $ref: '#/$defs/Line' } }, required: ['line'] }
+  shop.tools = [toolOf('order', 'Orders.', { inputSchema, annotations: { readOnlyHint: true } })]
+  shop.answer = () => ({ content: [{ type: 'text', text: 'Ordered.' }], structuredContent: { number: 12 } })
+  await watch([{ name: 'shop', url: shop.url, callable: true }])
+  await listed('shop')
+  const browser = await launchBrowser()
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  await page.goto(`${b.url}/services/shop`)
+  await page.getByLabel('Token with the scope call').fill(support)
+  await page.keyboard.press('Enter')
+  await page.getByRole('button', { name: 'Call', exact: true }).click()
+  await page.getByText('The tool has answered.').waitFor()
+  assert.deepEqual(await page.locator('.try pre').allTextContents(), [
+    'Ordered.',
+    'Structured content:\n{\n  "number": 12\n}',
+  ])
+  assert.deepEqual(JSON.parse(shop.ran[0].body).params.arguments, { line: { size: 'S' } })
+  assert.deepEqual(await page.locator('.try .argument').allTextContents(), [
+    'line object, required ',
+    'line.size "S" | "M", required <b>EU</b>',
+  ])
 })
 
 test('the dashboard gives an agent a task, answers its question, and cancels another', {

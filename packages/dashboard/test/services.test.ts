@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import { daysOf, dayTone } from '../src/app/days.ts'
 import { listQuery } from '../src/app/service-query.ts'
 import { countText, servicesHeadline, toneOf } from '../src/app/service-words.ts'
-import { argumentsOf } from '../src/app/tool-arguments.ts'
 import { eventText } from '../src/app/words.ts'
 
 test('only failures are red, and only healthy is green', () => {
@@ -39,22 +38,6 @@ test('the list asks for what reads every service only if its URL does', () => {
   assert.equal(asked(''), 'sort=worst&limit=50&offset=0&idle=false')
   assert.equal(asked('q=pay&page=2&state=down'), 'sort=worst&limit=50&offset=50&q=pay&state=down')
   assert.match(asked('version=1.0'), /overview=true&version=1\.0$/)
-})
-
-test('the arguments of a tool are read from a schema of any shape', () => {
-  const textOf = (inputSchema: unknown): readonly string[] =>
-    argumentsOf({ name: 'a', inputSchema }).map(
-      ({ name, type, isRequired }) => `${name}${isRequired ? '' : '?'} ${type}`,
-    )
-  const properties = {
-    days: { anyOf: [{ type: 'integer' }, { type: 'null' }] },
-    port: { type: 'string' },
-    units: { type: 'array', items: { enum: ['m', 'ft'] } },
-    odd: { type: { toString: 1 }, description: 7 },
-  }
-  const expected = ['port string', 'days? integer | null', 'units? ("m" | "ft")[]', 'odd? ']
-  assert.deepEqual(textOf({ properties, required: ['port'] }), expected)
-  for (const odd of [undefined, null, 'text', { properties: ['a'], required: 7 }]) assert.deepEqual(textOf(odd), [])
 })
 
 test('periods are divided at midnight, and unknown time colors no day', () => {

@@ -1,11 +1,14 @@
 /** Takes the arguments of a tool, and calls it. */
 import type { JSX } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { useAction } from './action.tsx'
+import { ArgumentList } from './argument-list.tsx'
 import { useQuestion } from './question.tsx'
 import { Revealed } from './revealed.tsx'
-import { draftArguments, type Tool } from './tool-arguments.ts'
-import { call, type Members, Part, partsOf } from './tool-call.tsx'
+import type { Members } from './schema.ts'
+import { argumentsOf, type Tool } from './tool-arguments.ts'
+import { call, Part, partsOf } from './tool-call.tsx'
+import { draftArguments } from './tool-draft.ts'
 import { riskOf } from './tool-risk.ts'
 
 const WARNINGS = {
@@ -18,19 +21,20 @@ export const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
   const { isRunning, run, result: status } = useAction()
   const { ask, dialog } = useQuestion()
   const [text, setText] = useState(() => JSON.stringify(draftArguments(tool.inputSchema), undefined, 2))
-  const [result, setResult] = useState<Members>()
+  const fields = useMemo(() => argumentsOf(tool), [tool.inputSchema])
+  const [parts, setParts] = useState<readonly Members[]>([])
   const running = useRef<AbortController>(undefined)
   const cancel = (): void => running.current?.abort()
   useEffect(() => cancel, [])
   const risk = riskOf(tool)
   const send = (): void => {
-    setResult(undefined)
+    setParts([])
     run(async () => {
       running.current = new AbortController()
       const answer = await call(id, text, running.current.signal)
-      setResult(answer.result)
+      setParts(partsOf(answer))
       const session = answer.notes.new_session === true ? ' This was your first call in a new session.' : ''
-      return (answer.result.isError === true ? 'The tool reports an error.' : 'The tool has answered.') + session
+      return (answer.isError ? 'The tool reports an error.' : 'The tool has answered.') + session
     })
   }
   const onSubmit = (event: Event): void => {
@@ -47,6 +51,12 @@ export const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
   return (
     <form onSubmit={onSubmit}>
       {risk === 'harmless' ? null : <p class={`risk ${risk}`}>{WARNINGS[risk]}</p>}
+      {fields.length === 0 ? null : (
+        <details class="fields" open>
+          <summary>Fields</summary>
+          <ArgumentList all={fields} />
+        </details>
+      )}
       <textarea
         class="mono"
         aria-label="Arguments in JSON"
@@ -64,7 +74,9 @@ export const CallForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
         </button>
       ) : null}
       {status}
-      {result && partsOf(result).map((part, at) => <Part key={at} part={part} />)}
+      {parts.map((part, at) => (
+        <Part key={at} part={part} />
+      ))}
       {dialog}
     </form>
   )

@@ -1,4 +1,15 @@
-/** Reads the arguments of a tool from its JSON schema. Owners write the schema, so it can have any shape. */
+/** Lists the arguments of a tool, and all fields within them. */
+import {
+  choicesOf,
+  DEPTH_MAX,
+  isRounded,
+  itemsOf,
+  type Members,
+  membersOf,
+  placesOf,
+  type ReadSchema,
+  readerOf,
+} from './schema.ts'
 
 export interface Tool {
   readonly name: string
@@ -8,66 +19,74 @@ export interface Tool {
 }
 
 export interface Argument {
+  /** For an inner field, its path, such as `order.lines[].price`. */
   readonly name: string
   /** "string", "integer[]", or the allowed values. Empty if the schema does not say. */
   readonly type: string
   readonly isRequired: boolean
+  /** Such as "default 10" and "minimum 1". */
+  readonly limits: readonly string[]
   readonly description: string
+  /** Its fields, and theirs. */
+  readonly inner: readonly Argument[]
 }
 
-const DEPTH_MAX = 3
+const LIMITS = [
+  ...['default', 'format', 'pattern', 'minLength', 'maxLength', 'minItems', 'maxItems'],
+  ...['minimum', 'exclusiveMinimum', 'maximum', 'exclusiveMaximum', 'multipleOf'],
+]
+/** A list of lists can refer to itself. */
+const TYPE_DEPTH_MAX = 4
 
-export const membersOf = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {}
+const textOf = (value: unknown): string => (isRounded(value) ? 'about ' : '') + JSON.stringify(value)
 
-const typeOf = (schema: unknown, depth = 0): string => {
-  const { type, enum: values, items, anyOf, oneOf } = membersOf(schema)
-  const choices = anyOf ?? oneOf
-  if (Array.isArray(values)) return values.map((value) => JSON.stringify(value)).join(' | ')
-  if (Array.isArray(choices) && depth < DEPTH_MAX)
-    return choices.map((choice) => typeOf(choice, depth + 1) || 'any').join(' | ')
-  const item = type === 'array' && depth < DEPTH_MAX ? typeOf(items, depth + 1) : ''
-  if (item !== '') return item.includes('|') ? `(${item})[]` : `${item}[]`
-  return [type]
-    .flat()
-    .filter((one) => typeof one === 'string')
-    .join(' | ')
+const typeOf = (read: ReadSchema, schema: Members, depth = 0): string => {
+  const values = 'const' in schema ? [schema.const] : itemsOf(schema.enum)
+  if (values.length > 0) return values.map(textOf).join(' | ')
+  const own = [schema.type].flat().filter((one) => typeof one === 'string')
+  if (depth > TYPE_DEPTH_MAX) return own.join(' | ')
+  const inner = (part: unknown): string => typeOf(read, read(part), depth + 1) || 'any'
+  const choices = choicesOf(read, schema)
+  if (choices.length > 0) return [...new Set(choices.map(inner))].join(' | ')
+  const listType = (): string => {
+    if (placesOf(schema).length > 0) return `[${placesOf(schema).map(inner).join(', ')}]`
+    const item = inner(schema.items)
+    return item.includes('|') ? `(${item})[]` : `${item}[]`
+  }
+  return own.map((one) => (one === 'array' ? listType() : one)).join(' | ')
 }
 
-/** Returns the required arguments first. */
+const argumentOf = (read: ReadSchema, schema: Members): Pick<Argument, 'type' | 'limits' | 'description'> => {
+  const all = [schema, ...choicesOf(read, schema)]
+  const limits = all.flatMap((one) => LIMITS.filter((key) => key in one).map((key) => `${key} ${textOf(one[key])}`))
+  const description = all.map((one) => one.description).find((text) => typeof text === 'string') ?? ''
+  return { type: typeOf(read, schema), limits: [...new Set(limits)], description }
+}
+
+/** @param above the `properties` on the way here. A model that contains itself is listed once. */
+const fieldsOf = (read: ReadSchema, schema: Members, path: string, above: readonly unknown[]): readonly Argument[] => {
+  const { properties, required, items, additionalProperties } = schema
+  if (above.length > DEPTH_MAX || (properties !== undefined && above.includes(properties))) return []
+  const within = (part: unknown, name: string): readonly Argument[] =>
+    part === undefined ? [] : fieldsOf(read, read(part), name, [...above, properties])
+  const below = (name: string): string => (path === '' ? name : `${path}.${name}`)
+  const own = Object.entries(membersOf(properties)).map(([name, part]) => ({
+    name: below(name),
+    isRequired: itemsOf(required).includes(name),
+    ...argumentOf(read, read(part)),
+    inner: within(part, below(name)).flatMap((field) => [{ ...field, inner: [] }, ...field.inner]),
+  }))
+  return [
+    ...own.toSorted((a, b) => Number(b.isRequired) - Number(a.isRequired)),
+    ...itemsOf(schema.anyOf ?? schema.oneOf).flatMap((choice) => within(choice, path)),
+    ...placesOf(schema).flatMap((place, at) => within(place, `${path}[${at}]`)),
+    ...within(items, `${path}[]`),
+    ...within(additionalProperties, below('*')),
+  ]
+}
+
+/** Returns the required arguments first. Where a schema has alternatives, it lists the fields of each. */
 export const argumentsOf = ({ inputSchema }: Tool): readonly Argument[] => {
-  const { properties, required } = membersOf(inputSchema)
-  const needed = new Set(Array.isArray(required) ? required : [])
-  return Object.entries(membersOf(properties))
-    .map(([name, schema]) => {
-      const { description } = membersOf(schema)
-      const text = typeof description === 'string' ? description : ''
-      return { name, type: typeOf(schema), isRequired: needed.has(name), description: text }
-    })
-    .sort((a, b) => Number(b.isRequired) - Number(a.isRequired))
-}
-
-const BLANKS: ReadonlyMap<unknown, unknown> = new Map<unknown, unknown>([
-  ['string', ''],
-  ['number', 0],
-  ['integer', 0],
-  ['boolean', false],
-  ['array', []],
-])
-
-const draftOf = (schema: unknown, depth: number): unknown => {
-  const { type, enum: values, anyOf, oneOf, minimum, ...rest } = membersOf(schema)
-  const [[value], [choice], [kind]] = [[values].flat(), [anyOf ?? oneOf].flat(), [type].flat()]
-  const given = rest.const ?? rest.default ?? value ?? minimum
-  if (given !== undefined || depth > DEPTH_MAX) return given ?? null
-  if (choice !== undefined) return draftOf(choice, depth + 1)
-  return BLANKS.get(kind) ?? draftArguments(schema, depth + 1)
-}
-
-/** Returns the required arguments, with defaults or blanks, for the user to fill in. */
-export const draftArguments = (schema: unknown, depth = 0): Readonly<Record<string, unknown>> => {
-  const { properties, required } = membersOf(schema)
-  const needed = new Set(Array.isArray(required) ? required : [])
-  const members = Object.entries(membersOf(properties)).filter(([name]) => needed.has(name))
-  return Object.fromEntries(members.map(([name, member]) => [name, draftOf(member, depth)]))
+  const read = readerOf(inputSchema)
+  return fieldsOf(read, read(inputSchema), '', [])
 }

@@ -1,12 +1,10 @@
 /** Calls a tool, and shows its result. A stranger wrote that, so it is only ever text or an image. */
-import type { CallClient, ToolError } from '@rollcall/client/calls'
+import type { CallClient, ToolError, ToolResult } from '@rollcall/client/calls'
 import type { JSX } from 'preact'
 import { ApiError } from './api.ts'
 import { PREFIX } from './base.ts'
+import { type Members, membersOf } from './schema.ts'
 import { fetchAsUser } from './session.ts'
-import { membersOf } from './tool-arguments.ts'
-
-export type Members = Readonly<Record<string, unknown>>
 
 const SHOWN_CHARS_MAX = 200_000
 const PARTS_MAX = 200
@@ -27,28 +25,21 @@ export const withClient = async <T,>(work: (client: CallClient) => Promise<T>, s
 }
 
 /** Also returns a result that reports an error. */
-export const call = (id: string, text: string, signal: AbortSignal): Promise<{ result: Members; notes: Members }> => {
+export const call = (id: string, text: string, signal: AbortSignal): Promise<ToolResult> => {
   const values = text.trim() || '{}'
   // The text itself is sent, so this only reports where its mistake is.
   JSON.parse(values)
-  return withClient(async (client) => {
-    const { json, notes } = await client
-      .call(id, values, { signal })
-      .catch((error: ToolError) => error.result ?? Promise.reject(error))
-    return { result: parseExactly(json) as Members, notes }
-  }, signal)
+  return withClient(
+    (client) => client.call(id, values, { signal }).catch((error: ToolError) => error.result ?? Promise.reject(error)),
+    signal,
+  )
 }
 
-export const partsOf = ({ content, structuredContent }: Members): readonly Members[] => {
-  const parts = Array.isArray(content) ? content.map(membersOf) : []
-  const more = parts.length > PARTS_MAX ? [{ text: `… and ${parts.length - PARTS_MAX} more parts` }] : []
-  // Servers repeat structured content as a text.
-  const isTold = structuredContent === undefined || parts.some(({ type }) => type === 'text')
-  return [
-    ...parts.slice(0, PARTS_MAX),
-    ...more,
-    ...(isTold ? [] : [{ text: JSON.stringify(structuredContent, undefined, 2) }]),
-  ]
+export const partsOf = ({ content, json }: ToolResult): readonly Members[] => {
+  const { structuredContent } = membersOf(parseExactly(json))
+  const more = content.length > PARTS_MAX ? [{ text: `… and ${content.length - PARTS_MAX} more parts` }] : []
+  const structured = { text: `Structured content:\n${JSON.stringify(structuredContent, undefined, 2)}` }
+  return [...content.slice(0, PARTS_MAX), ...more, ...(structuredContent === undefined ? [] : [structured])]
 }
 
 export const Part = ({ part }: { part: Members }): JSX.Element => {

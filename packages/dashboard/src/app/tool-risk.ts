@@ -1,5 +1,6 @@
 /** Reads from the annotations of a tool whether a call can destroy something. Its owner writes them, and nobody checks them. */
-import { membersOf, type Tool } from './tool-arguments.ts'
+import { membersOf } from './schema.ts'
+import type { Tool } from './tool-arguments.ts'
 
 /** MCP counts an `unstated` tool as destructive. Most servers annotate nothing, so the page warns of those more quietly. */
 export type Risk = 'harmless' | 'unstated' | 'destructive'

@@ -1,7 +1,8 @@
 /** The tools of an agent or a service, and how they changed. */
 import type { Received, ToolsSchema } from '@rollcall/answers'
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { type Loaded, useApi } from './api.ts'
+import { ArgumentList } from './argument-list.tsx'
 import { Tick } from './chosen-tools.tsx'
 import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
@@ -109,7 +110,7 @@ interface ItemProps {
 
 const ToolItem = ({ tool, signature = '', marks, refusal, item }: ItemProps) => {
   const [isOpen, setIsOpen] = useState(false)
-  const all = argumentsOf(tool)
+  const all = useMemo(() => argumentsOf(tool), [tool.inputSchema])
   return (
     <>
       {all.length === 0 ? null : (
@@ -137,17 +138,7 @@ const ToolItem = ({ tool, signature = '', marks, refusal, item }: ItemProps) => 
           You cannot call it: <Revealed text={refusal} />.
         </p>
       )}
-      {(isOpen ? all : []).map(({ name, type, isRequired, description }) => (
-        <p key={name} class="argument">
-          <bdi class="mono">
-            <Revealed text={name} />
-          </bdi>{' '}
-          <code>
-            <Revealed text={[type, isRequired ? 'required' : ''].filter(Boolean).join(', ')} />
-          </code>{' '}
-          <Revealed text={description} />
-        </p>
-      ))}
+      {isOpen ? <ArgumentList all={all} /> : null}
     </>
   )
 }

@@ -4,8 +4,9 @@ import type { CallClient, Task } from '@rollcall/client/calls'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useAction } from './action.tsx'
-import { membersOf, type Tool } from './tool-arguments.ts'
-import { type Members, Part, partsOf, withClient } from './tool-call.tsx'
+import { type Members, membersOf } from './schema.ts'
+import type { Tool } from './tool-arguments.ts'
+import { Part, partsOf, withClient } from './tool-call.tsx'
 
 const OUTCOMES: Readonly<Record<string, string>> = {
   completed: 'The task is completed.',
@@ -35,7 +36,7 @@ export const TaskForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
         if (event.type === 'chunk' || event.type === 'reset') {
           made = event.type === 'chunk' ? made + event.text : ''
           setParts([{ text: made }])
-        } else if (event.type !== 'status') setParts(partsOf({ content: event.result.content }))
+        } else if (event.type !== 'status') setParts(partsOf(event.result))
         if (event.type === 'end') setOpen(undefined)
       }
       return OUTCOMES[task.state] ?? 'The agent has answered.'
