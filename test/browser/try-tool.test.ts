@@ -95,7 +95,7 @@ test('the form lists inner fields, drafts a call, and shows both the text and th
   ])
 })
 
-test('the dashboard gives an agent a task, answers its question, and cancels another', {
+test('the dashboard gives an agent a task, answers its question after a reload, and cancels another', {
   skip: browserMissing,
 }, async (t) => {
   const agent = await startAgent()
@@ -114,9 +114,15 @@ test('the dashboard gives an agent a task, answers its question, and cancels ano
     await page.getByText(expected, { exact: true }).waitFor()
   }
   await say('Message for the agent', 'which?', 'Send', 'Formal or informal?')
+  for (const _ of ['first', 'second']) {
+    await page.reload()
+    await page.getByText('Formal or informal?', { exact: true }).waitFor()
+  }
   await say('Your answer', '<b>formal</b>', 'Answer', 'Bonjour (<b>formal</b>)')
   assert.equal(agent.ran[1].taskId, agent.ran[0].taskId)
   await say('Message for the agent', 'which?', 'Send', 'Formal or informal?')
   await say('Your answer', '', 'Cancel', 'The task was canceled.')
   assert.deepEqual(agent.canceled, [agent.ran[2].taskId])
+  await page.reload()
+  await page.getByLabel('Message for the agent').waitFor()
 })

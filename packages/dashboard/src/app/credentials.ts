@@ -23,6 +23,8 @@ interface Stored {
   readonly attempt: Attempt
   /** The `state` of the login at a service that this tab has begun. */
   readonly connecting: string
+  /** The ids of open tasks. */
+  readonly tasks: Readonly<Record<string, string | undefined>>
   /** Why the last login ended. */
   readonly notice: string
   /** The issuer must ask for the account again. */

@@ -4,6 +4,7 @@ import type { CallClient, Task } from '@rollcall/client/calls'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useAction } from './action.tsx'
+import { openTaskAt, setOpenTask } from './open-tasks.ts'
 import { type Members, membersOf } from './schema.ts'
 import type { Tool } from './tool-arguments.ts'
 import { Part, partsOf, withClient } from './tool-call.tsx'
@@ -23,31 +24,39 @@ export const TaskForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
   const [parts, setParts] = useState<readonly Members[]>([])
   /** The task, until it has ended. */
   const [open, setOpen] = useState<Task>()
+  const hold = (task: Task | undefined): void => {
+    setOpen(task)
+    setOpenTask(id, task?.id)
+  }
   const running = useRef<AbortController>(undefined)
-  useEffect(() => () => running.current?.abort(), [])
   const follow = (step: (client: CallClient, signal: AbortSignal) => Promise<Task>): void => {
     running.current = new AbortController()
     const { signal } = running.current
     const work = async (client: CallClient): Promise<string> => {
       const task = await step(client, signal)
-      setOpen(task)
+      hold(task)
       let made = ''
       for await (const event of task.events({ signal })) {
         if (event.type === 'chunk' || event.type === 'reset') {
           made = event.type === 'chunk' ? made + event.text : ''
           setParts([{ text: made }])
         } else if (event.type !== 'status') setParts(partsOf(event.result))
-        if (event.type === 'end') setOpen(undefined)
+        hold(event.type === 'end' ? undefined : task)
       }
       return OUTCOMES[task.state] ?? 'The agent has answered.'
     }
     run(() =>
       withClient(work, signal).catch((error: unknown) => {
-        if (Object(error).code === 'task_lost') setOpen(undefined)
+        if (Object(error).code === 'task_lost') hold(undefined)
         throw error
       }),
     )
   }
+  useEffect(() => {
+    const earlier = openTaskAt(id)
+    if (earlier !== undefined) follow(async (client) => client.task(id, earlier))
+    return () => running.current?.abort()
+  }, [])
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     if (open === undefined) setParts([])
@@ -60,6 +69,8 @@ export const TaskForm = ({ id, tool }: { id: string; tool: Tool }): JSX.Element 
     })
   }
   const cancel = (): void => {
+    // Even if the agent can no longer be reached, a reload then gives an empty form.
+    setOpenTask(id, undefined)
     // Leaving before the task has an id cancels it. A running loop learns of the cancellation by itself.
     if (open === undefined) running.current?.abort()
     else if (!isRunning) follow((_, signal) => open.cancel({ signal }).then(() => open))

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { type ServiceDetail, useApi } from './api.ts'
 import { CallForm } from './call-form.tsx'
 import { LoginForm, mayCall } from './login.tsx'
+import { openTaskAt } from './open-tasks.ts'
 import { Problem, Section } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { useUrl } from './router.tsx'
@@ -27,6 +28,7 @@ interface Props {
 
 export const TryTool = ({ service, tools, version }: Props): JSX.Element | null => {
   const linked = useUrl().searchParams.get('tool')
+  const idOf = ({ name }: Tool): string => `${service.service_id}:${name}`
   const [chosen, choose] = useState<string>()
   const offers = service.instances.flatMap(({ callable }) => callable ?? [])
   const offered = tools.filter((tool) => offers.some((offer) => offer.tools?.includes(tool.name) !== false))
@@ -35,8 +37,11 @@ export const TryTool = ({ service, tools, version }: Props): JSX.Element | null 
   const isAgent = offers.some(({ agent }) => agent)
   const first = offered.find(({ name }) => name === linked) ?? (isAgent ? offered[0] : firstOf(offered, 'harmless'))
   const preselected = first !== undefined && riskOf(first) !== 'destructive' ? first : undefined
-  const tool = chosen === undefined ? preselected : offered.find(({ name }) => name === chosen)
-  const id = tool && `${service.service_id}:${tool.name}`
+  const withTask = chosen === undefined ? offered.find((one) => openTaskAt(idOf(one))) : undefined
+  // It stays chosen after its task has ended.
+  if (withTask !== undefined) choose(withTask.name)
+  const tool = chosen === undefined ? (withTask ?? preselected) : offered.find(({ name }) => name === chosen)
+  const id = tool && idOf(tool)
   return (
     <Section title="Try a tool">
       {mayCall() ? (
