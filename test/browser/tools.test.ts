@@ -108,3 +108,31 @@ test('the catalog says what a service is for and whether I can use it, and leads
   await page.getByRole('link', { name: 'Services', exact: true }).click()
   await row(/^keyed .* yes, with your key/).waitFor()
 })
+
+test('each link to the login leads back to its page', { skip: browserMissing }, async (t) => {
+  const browser = await launchBrowser()
+  t.after(() => browser.close())
+  await watch([{ name: 'parcels', url: (await server()).url, callable: true }])
+  await listed('parcels')
+  const page = await browser.newPage()
+  const logIn = async (): Promise<void> => {
+    await page.getByLabel('Token', { exact: true }).fill(support)
+    await page.keyboard.press('Enter')
+    await page.getByRole('button', { name: 'desk-2' }).waitFor()
+  }
+  const links = [
+    ['/services?q=parcels', 'log in first'],
+    ['/tools?q=echo', 'login'],
+    ['/feed?filter=a%26b', 'Log in'],
+  ]
+  for (const [path, name] of links) {
+    await page.goto(b.url + path)
+    await page.getByRole('link', { name, exact: true }).click()
+    await logIn()
+    assert.equal(page.url(), b.url + path)
+    await page.evaluate(() => sessionStorage.clear())
+  }
+  await page.goto(`${b.url}/login?next=//elsewhere.invalid/`)
+  await logIn()
+  assert.equal(page.url(), `${b.url}/`)
+})

@@ -1,5 +1,6 @@
 /** The page that logs in and shows who is logged in, and its menu in the header. */
 
+import type { ComponentChildren, JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { useApi } from './api.ts'
 import { PREFIX } from './base.ts'
@@ -7,7 +8,7 @@ import { beginLogin } from './code-flow.ts'
 import { stored } from './credentials.ts'
 import { FactList } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
-import { Link } from './router.tsx'
+import { Link, useUrl } from './router.tsx'
 import { type Caller, currentSession, logInWith, logOut } from './session.ts'
 
 /** The subject of an issuer's token begins with that issuer. */
@@ -23,21 +24,28 @@ export const actsFor = (team: string): boolean => {
   return caller?.scopes.includes('register') === true && caller.teams.includes(team)
 }
 
-/** Returns the view to open after a login: the current one. */
+/** Returns the view to open after a login: the current one, or the one whose link has led to the login. */
 const nextView = (): string => {
   const path = location.pathname.slice(PREFIX.length)
-  return /^\/login\/?$/.test(path) ? '/' : path + location.search + location.hash
+  if (!/^\/login\/?$/.test(path)) return path + location.search + location.hash
+  const next = new URLSearchParams(location.search).get('next') ?? ''
+  return /^\/[a-z]/.test(next) ? next : '/'
+}
+
+export const LoginLink = ({ look, children }: { look: string; children: ComponentChildren }): JSX.Element => {
+  // The link must follow the view.
+  useUrl()
+  return (
+    <Link class={look} href={`/login?${new URLSearchParams({ next: nextView() })}`}>
+      {children}
+    </Link>
+  )
 }
 
 export const Account = () => {
   const { caller, may_read } = currentSession()
   const menu = useRef<HTMLDivElement>(null)
-  if (caller === undefined)
-    return may_read ? (
-      <Link class="account" href="/login">
-        Log in
-      </Link>
-    ) : null
+  if (caller === undefined) return may_read ? <LoginLink look="account">Log in</LoginLink> : null
   return (
     <>
       <button type="button" class="account" popovertarget="account-menu">

@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import { type Service, useApi } from './api.ts'
 import { connectionPath } from './connections.tsx'
-import { mayCall } from './login.tsx'
+import { LoginLink, mayCall } from './login.tsx'
 import { Link } from './router.tsx'
 
 /**
@@ -20,14 +20,16 @@ export const useAnswers = (services: readonly Service[], path = '/v1/connections
     useOf(calls, { isCaller: mayCall(), connection: value?.connections.find((one) => one.service === title)?.state })
 }
 
-export const UseAnswer = ({ service, use: { kind, answer } }: { service: Service; use: Use }): JSX.Element =>
-  kind === 'connect' || kind === 'log_in' ? (
-    <Link class="inline" href={kind === 'connect' ? connectionPath(service.title) : '/login'}>
+export const UseAnswer = ({ service, use: { kind, answer } }: { service: Service; use: Use }): JSX.Element => {
+  if (kind === 'log_in') return <LoginLink look="inline">{answer}</LoginLink>
+  return kind === 'connect' ? (
+    <Link class="inline" href={connectionPath(service.title)}>
       {answer}
     </Link>
   ) : (
     <span class={`answer ${kind}`}>{answer}</span>
   )
+}
 
 /** Shows nothing where no call passes, because the page then says why. */
 export const UseSentence = ({ service }: { service: Service }): JSX.Element | null => {

@@ -6,7 +6,7 @@ import { NODE_URL } from './base.ts'
 import { ChosenTools, Tick } from './chosen-tools.tsx'
 import { EditorEntry } from './editor-entry.tsx'
 import { useLive } from './live.ts'
-import { isAdmin } from './login.tsx'
+import { isAdmin, LoginLink } from './login.tsx'
 import { Problem, useNow } from './parts.tsx'
 import { Revealed } from './revealed.tsx'
 import { Link, navigate, servicePath, useUrl } from './router.tsx'
@@ -75,11 +75,7 @@ export const ToolSearch = (): JSX.Element => {
             </>
           ) : (
             <span class="quiet">
-              Calls need a{' '}
-              <Link class="inline" href="/login">
-                login
-              </Link>{' '}
-              with the scope call.
+              Calls need a <LoginLink look="inline">login</LoginLink> with the scope call.
             </span>
           )}
         </div>
