@@ -89,7 +89,7 @@ test('every view opens without errors and is accessible, also in dark mode and o
     ['/agents?q=invoice', '4 results.'],
     [`/agents/${agent.agent.id}`, 'is healthy.'],
     [`/agents/${early.id}`, 'A heartbeat was rejected'],
-    ['/nodes', 'All 3 nodes have the same data.'],
+    ['/nodes', 'All 3 nodes have the same registrations.'],
     ['/feed', 'What happens now.'],
     ['/alerts', 'This node sends no alerts.'],
   ]
@@ -221,6 +221,7 @@ test('an operator verifies the audit log, and drains a node and reverts it', { s
   await page.getByLabel('Admin token').fill(adminToken)
   await page.getByRole('button', { name: 'Use token' }).click()
   await page.getByRole('button', { name: 'Drain this node' }).click()
+  await page.getByRole('button', { name: 'Drain it' }).click()
   await page.getByText('Not ready: this node is draining.').waitFor()
   // The node reports its new state to the page after some seconds.
   await page.getByRole('row', { name: /not ready/ }).waitFor()
@@ -370,7 +371,7 @@ test('the nodes view lists an agent that is missing on a node that is full', { s
   const full = await cluster.add({ settings: ['limits.entities=1'] })
   await full.ready()
   const page = await openPage('/nodes')
-  await headline(page, 'The nodes do not have the same data yet.')
+  await headline(page, 'The nodes do not have the same registrations yet.')
   const differences = page.getByRole('region', { name: 'Where they differ' })
   await differences
     .getByText(/Missing on node-3\./)

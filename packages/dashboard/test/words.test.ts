@@ -74,7 +74,7 @@ test('a node is in sync if its digest equals that of this node', () => {
 
 test('a lost node is named instead of an agreement of all nodes', () => {
   const others = [node({ name: 'node-b', state: 'suspect' }), node({ name: 'node-c' })]
-  assert.equal(comparisonTitle(cluster({}, others)), 'node-b does not answer. The others have the same data.')
+  assert.equal(comparisonTitle(cluster({}, others)), 'node-b does not answer. The others have the same registrations.')
   assert.equal(sentence(cluster({}, others)), 'node-b does not answer.')
 })
 
@@ -90,7 +90,10 @@ test('a converged cluster is not shown as healthy with an unlisted missing membe
 
 test('edge nodes are not compared with the others, because they hold only some agents', () => {
   const edge = node({ name: 'node-d', mode: 'edge' })
-  assert.equal(comparisonTitle(cluster({}, [node({ name: 'node-b' }), edge])), 'Both nodes have the same data.')
+  assert.equal(
+    comparisonTitle(cluster({}, [node({ name: 'node-b' }), edge])),
+    'Both nodes have the same registrations.',
+  )
   assert.equal(comparisonTitle(cluster({}, [edge])), 'One node holds all agents.')
 })
 

@@ -2,9 +2,11 @@
 import type { Cluster, ClusterNode } from './api.ts'
 import { Differences } from './differences.tsx'
 import { useLive } from './live.ts'
+import { isAdmin } from './login.tsx'
 import { Audit, Operator } from './operator.tsx'
 import { useNow, WithCode } from './parts.tsx'
 import { Pending } from './pending.tsx'
+import { Policy } from './policy.tsx'
 import { Watchers } from './watchers.tsx'
 import {
   ago,
@@ -76,12 +78,15 @@ export const Nodes = () => {
           </table>
         </div>
         <p class="quiet">
-          “Connected” counts the agents that send their heartbeats to a node. “Content” is a digest of everything that a
-          node holds: nodes with the same digest give the same answers. The reachable nodes lag by at most{' '}
-          {lagSeconds.toFixed(1)} s.
+          “Connected” counts the agents that send their heartbeats to a node. “Content” is a digest of the registrations
+          that a node holds. It leaves out rules, tokens and the policy, and also health. The reachable nodes lag by at
+          most {lagSeconds.toFixed(1)} s.
         </p>
         {isJoining(cluster) ? null : <Watchers cluster={cluster} nowMs={nowMs} />}
         {nodes.length === 1 ? null : <Differences live={live} cluster={cluster} nowMs={nowMs} />}
+        {isAdmin() && !isJoining(cluster) && nodes.some(({ self, mode }) => self && mode === 'full') ? (
+          <Policy nowMs={nowMs} />
+        ) : null}
         <Audit cluster={cluster} />
         <Operator cluster={cluster} />
       </div>

@@ -6,6 +6,7 @@ import { NODE_URL } from './base.ts'
 import { removeNode } from './commands.ts'
 import { isAdmin, LoginForm } from './login.tsx'
 import { Section, Snippets } from './parts.tsx'
+import { useQuestion } from './question.tsx'
 import { auditText, isDead, isJoining, nodeName } from './words.ts'
 
 /** The node reads its whole log to answer. */
@@ -31,29 +32,34 @@ export const Audit = ({ cluster }: { cluster: Cluster }) => {
   )
 }
 
-const DRAIN = { method: 'POST', label: 'Drain this node', outcome: 'Agents are moving to the other nodes.' }
-const UNDO_DRAIN = { method: 'DELETE', label: 'Accept agents again', outcome: 'This node accepts agents again.' }
+const DRAIN_PATH = '/v1/admin/drain'
 
 export const Operator = ({ cluster }: { cluster: Cluster }) => {
   const { isRunning, run, result } = useAction()
   const { value: health } = useApi<{ readonly not_ready?: string }>('/health', isRunning)
   const problem = health?.not_ready
-  const drain = problem === 'this node is draining' ? UNDO_DRAIN : DRAIN
+  const isDraining = problem === 'this node is draining'
+  const { ask, dialog } = useQuestion()
   const send = (method: string, path: string, outcome: string) =>
     run(async () => {
       await request(path, { method })
       return outcome
     })
+  const self = cluster.nodes.find((node) => node.self)
+  const drain = (): void =>
+    ask({
+      title: `Drain ${self === undefined ? 'this node' : nodeName(self)}?`,
+      text: 'It stops being ready, and its agents and watchers must move to other nodes. If there is none, they go offline.',
+      yes: 'Drain it',
+      onYes: () => send('POST', DRAIN_PATH, 'Agents are moving to the other nodes.'),
+    })
+  const undoDrain = (): void => send('DELETE', DRAIN_PATH, 'This node accepts agents again.')
   return (
     <Section title="Operator">
       {isAdmin() ? (
         <div class="operator">
-          <button
-            type="button"
-            disabled={isRunning}
-            onClick={() => send(drain.method, '/v1/admin/drain', drain.outcome)}
-          >
-            {drain.label}
+          <button type="button" disabled={isRunning} onClick={isDraining ? undoDrain : drain}>
+            {isDraining ? 'Accept agents again' : 'Drain this node'}
           </button>
           {cluster.nodes.filter(isDead).map((node) => (
             <button
@@ -74,6 +80,7 @@ export const Operator = ({ cluster }: { cluster: Cluster }) => {
       {/* The top of the page explains why a joining node is not ready. */}
       {problem === undefined || isJoining(cluster) ? null : <p>Not ready: {problem}.</p>}
       {result}
+      {dialog}
       <p class="quiet">
         Operators drain this node and forget dead ones. That needs the scope admin, and concerns only this node.{' '}
         <code>rollcall token mint</code> creates a token, and <code>rollcall node forget</code> removes a dead node from

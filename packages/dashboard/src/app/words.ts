@@ -114,19 +114,23 @@ export const agreement = (cluster: Cluster): readonly Phrase[] => {
   return [{ text: converged ? `${allOf(nodes)} agree.` : 'The nodes are catching up with each other.' }]
 }
 
-/** Answers in one line whether the nodes have the same data. Edge nodes hold only the agents that are connected to them. */
+/** Answers in one line whether the nodes have the same registrations. Edge nodes hold only the agents that are connected to them. */
 export const comparisonTitle = (cluster: Cluster): string => {
   const { converged, healthy, missing } = cluster
   const nodes = cluster.nodes.filter(({ mode }) => mode === 'full')
   if (isJoining(cluster)) return JOINING
   if (missing.length > 0) {
     const others = nodes.filter(({ node_id }) => !missing.includes(node_id))
-    const verdict = converged ? ' The others have the same data.' : ' The others do not have the same data yet.'
+    const verdict = converged
+      ? ' The others have the same registrations.'
+      : ' The others do not have the same registrations yet.'
     return missingText(cluster) + (others.length > 1 ? verdict : '')
   }
   if (converged && !healthy) return NEEDS_ATTENTION
   if (nodes.length === 1) return 'One node holds all agents.'
-  return converged ? `${allOf(nodes)} have the same data.` : 'The nodes do not have the same data yet.'
+  return converged
+    ? `${allOf(nodes)} have the same registrations.`
+    : 'The nodes do not have the same registrations yet.'
 }
 
 export const nodeName = ({ name, node_id }: Pick<ClusterNode, 'name' | 'node_id'>): string =>
