@@ -23,20 +23,28 @@ export const shareEvents = (init: Omit<StreamInit, 'since'>): void => {
   /** Of the stream that this tab listens to. */
   let followedMs = Number.POSITIVE_INFINITY
   let cursor: string | undefined
+  /** Its own stream brings what this tab has missed, so it must not give way yet. The first report of the cluster follows that. */
+  let isCatchingUp = false
   /** Closes the stream of this tab, or stops waiting for silence. */
   let stop = (): void => {}
   const take: StreamInit['onEvent'] = (type, data, before) => {
     // The report of the cluster follows each event within 2 s, and has its cursor.
     cursor = before
+    if (type === 'cluster') isCatchingUp = false
     init.onEvent(type, data, before)
   }
   const open = (): void => {
     stop()
     const openedMs = Date.now() + Math.random()
     followedMs = openedMs
+    isCatchingUp = true
     stop = followEvents({
       ...init,
       since: cursor,
+      onConnection: (isOpen) => {
+        isCatchingUp &&= isOpen
+        init.onConnection?.(isOpen)
+      },
       onEvent: (...event) => {
         tabs.postMessage({ openedMs, event } satisfies Passed)
         take(...event)
@@ -44,7 +52,7 @@ export const shareEvents = (init: Omit<StreamInit, 'since'>): void => {
     })
   }
   tabs.onmessage = ({ data: { openedMs, event } }: MessageEvent<Passed>) => {
-    if (openedMs > followedMs) return
+    if (isCatchingUp || openedMs > followedMs) return
     stop()
     const timer = setTimeout(open, SILENCE_MS)
     stop = () => clearTimeout(timer)
