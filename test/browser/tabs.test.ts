@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import type { Browser, BrowserContext, Page } from 'playwright-core'
+import type { Browser, BrowserContext, Page, Request } from 'playwright-core'
 import { LocalCluster } from '../access/local-cluster.ts'
-import { stretched } from '../e2e/support/wait.ts'
+import { stretched, until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { browserMissing, headline, launchBrowser } from './page.ts'
 
@@ -56,6 +56,15 @@ const expectLive = async (tabs: readonly Page[], name: string): Promise<void> =>
 test('twelve tabs load and stay live, whichever of them is frozen or closed', { skip }, async (t) => {
   const tabs: Page[] = []
   t.after(() => Promise.all(tabs.map((tab) => tab.close())))
+  const streams = new Set<Request>()
+  context.on('request', (request) => request.url().includes('/v1/events') && streams.add(request))
+  context.on('requestfailed', (request) => streams.delete(request))
+  const expectStreams = (count: number): Promise<unknown> =>
+    until(
+      30_000,
+      `${count} streams`,
+      async () => [...streams].filter((one) => !one.frame().page().isClosed()).length === count,
+    )
   const feed = `http://${HOST}:${new URL(url).port}/feed`
   for (let at = 0; at < 12; at++) tabs.push(await open(at % 2 === 0 ? feed : `${feed}?since=0-0`, admin))
   assert.equal(await tabs[0].evaluate(() => isSecureContext), false)
@@ -63,9 +72,13 @@ test('twelve tabs load and stay live, whichever of them is frozen or closed', { 
   await tabs[0].close()
   await expectLive(tabs.slice(1), 'second')
 
+  // Chromium does not freeze a tab that a test controls, so the tabs are only told so.
   const tell = (some: readonly Page[], type: string): Promise<unknown> =>
     Promise.all(some.map((tab) => tab.evaluate((name) => document.dispatchEvent(new Event(name)), type)))
-  await tell(tabs.slice(1, -1), 'freeze')
+  await expectStreams(1)
+  await tell(tabs.slice(1), 'freeze')
+  await expectStreams(0)
+  await tell(tabs.slice(-1), 'resume')
   await expectLive(tabs.slice(-1), 'third')
   await tell(tabs.slice(1, -1), 'resume')
   await expectLive(tabs.slice(1), 'fourth')
@@ -88,4 +101,14 @@ test('a revoked token logs out its own tab, even on a page that loads nothing by
   await page.getByText('You are logged out.').waitFor({ timeout: stretched(20_000) })
   assert.equal(await page.locator('.call-log').count(), 0)
   await expectLive([other], 'fifth')
+})
+
+test('a line of the feed can be pasted into its filter', { skip }, async () => {
+  const page = await open(`${url}/feed`, admin)
+  await expectLive([page], 'sixth')
+  const lines = page.locator('.feed li > span')
+  for (const line of await lines.allInnerTexts()) {
+    await page.getByLabel('Filter events').fill(line)
+    await until(10_000, line, async () => (await lines.allInnerTexts()).join() === line)
+  }
 })

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks'
 import { folded } from './hits.ts'
 import { type RegistryEvent, useLive } from './live.ts'
-import { EventItem, useNow } from './parts.tsx'
+import { EventItem, subjectOf, useNow } from './parts.tsx'
 import { POSITION_EVENTS_MAX, usePosition } from './position.ts'
 import { Link, navigate, useUrl } from './router.tsx'
 import { clockTime, eventText } from './words.ts'
@@ -86,8 +86,8 @@ const Events = ({ events, filter, empty }: { events: readonly RegistryEvent[]; f
   const nowMs = useNow()
   const shown = events.filter((event) => {
     const { type, name, entity_id, handle, developer_id } = event
-    const text = [type, eventText(event), name, entity_id, handle, developer_id].join(' ')
-    return folded(text).includes(folded(filter))
+    const text = [subjectOf(event), eventText(event), type, name, entity_id, handle, developer_id].join(' ')
+    return folded(text).includes(folded(filter.trim()))
   })
   if (shown.length === 0) return <p class="quiet">{filter === '' ? empty : 'No event matches.'}</p>
   return (

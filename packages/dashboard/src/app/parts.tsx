@@ -165,12 +165,15 @@ export const Copy = ({ label, text }: { label: string; text: string }) => {
   )
 }
 
+export const subjectOf = ({ entity_id, developer_id, handle, name }: RegistryEvent): string | undefined =>
+  entity_id === undefined ? (name ?? handle ?? developer_id) : agentName({ entity_id, name })
+
 /** One line of the event list. `href` leads to this event in the feed. */
 export const EventItem = ({ event, nowMs, href }: { event: RegistryEvent; nowMs: number; href?: string }) => {
-  const { at, entity_id, service_id, developer_id, handle, name } = event
+  const { at, entity_id, service_id } = event
   const subject = (
     <b>
-      <bdi>{entity_id === undefined ? (name ?? handle ?? developer_id) : agentName({ entity_id, name })}</bdi>
+      <bdi>{subjectOf(event)}</bdi>
     </b>
   )
   const path = entity_id === undefined ? service_id && servicePath(service_id) : agentPath(entity_id)
