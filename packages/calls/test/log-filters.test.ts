@@ -4,8 +4,9 @@ import { revealed } from '@rollcall/protocol'
 import { cases } from '@rollcall/testkit'
 import { callerText } from '@rollcall/utils'
 import * as fc from 'fast-check'
-import { callerFilter, matches } from '../src/log/matches.ts'
+import { callerFilter, matcherOf } from '../src/log/matches.ts'
 
+const matches = (line, filter) => matcherOf(filter)(line)
 const LINE = { number: 0, atMs: 0, address: '', team: '', service: 'ledger', tool: 'get' }
 const name = fc.string({ unit: fc.constantFrom(...'aB7 #():é\u200b\u00a0\t👩'), maxLength: 16 })
 

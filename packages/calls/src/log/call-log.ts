@@ -12,7 +12,7 @@ import {
   type Position,
   toBytes,
 } from './line.ts'
-import { matches } from './matches.ts'
+import { matcherOf } from './matches.ts'
 import { Counter } from './summary.ts'
 
 type LogHost = Pick<CallsHost, 'rows' | 'clock' | 'log' | 'metrics'> & { readonly gaps?: () => Gap[] }
@@ -127,12 +127,13 @@ export class CallLog {
     const { periodMs } = filter
     const [endMs, lines, counter] = [clock.monotonicMs() + SCAN_MS, [] as Line[], new Counter()]
     const page = (isCut: boolean): Page => ({ lines, isCut, ...(periodMs && { summary: counter.summary() }) })
+    const matches = matcherOf(filter)
     let bytes = 0
     for await (const row of rows.values({ reverse: true })) {
       if (clock.monotonicMs() > endMs) return page(true)
       const line = fromBytes(Line, row)
       if (line !== undefined && line.atMs < filter.sinceMs) break
-      if (line === undefined || !matches(line, filter)) continue
+      if (line === undefined || !matches(line)) continue
       if (periodMs !== undefined) counter.addLine(line, periodMs)
       else if (lines.length === filter.limit || bytes > PAGE_BYTES) return page(true)
       else {
@@ -147,6 +148,7 @@ export class CallLog {
   async #follow(filter: Filter, after: Position, unsettled: number): Promise<Page> {
     const { rows, clock } = this.#host
     const [endMs, lines, isKnown] = [clock.monotonicMs() + SCAN_MS, [] as Line[], await this.#has(after)]
+    const matches = matcherOf(filter)
     let [last, bytes] = [after, 0]
     for await (const row of rows.values({ from: isKnown ? keyOf(after[0] + 1) : '' })) {
       const line = fromBytes(Line, row)
@@ -156,7 +158,7 @@ export class CallLog {
         return { lines, isCut: true, last }
       if (!isKnown && line.atMs <= after[1]) continue
       last = [line.number, line.atMs]
-      if (line.atMs < filter.sinceMs || !matches(line, filter)) continue
+      if (line.atMs < filter.sinceMs || !matches(line)) continue
       lines.push(line)
       bytes += row.length
     }

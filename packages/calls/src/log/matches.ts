@@ -19,15 +19,40 @@ const isCaller = (line: Line, text: string): boolean => {
 const hasOutcome = ({ outcome = 'unfinished', refusal }: Line, text: string): boolean =>
   [outcome, kindOfOutcome(outcome), refusal].includes(text)
 
-export const matches = (line: Line, { team, name, tool, subject, note, outcome, requestId, reader }: Filter): boolean =>
-  (subject ?? line.subject) === line.subject &&
-  (requestId ?? line.requestId) === line.requestId &&
-  (reader === undefined || line.subject === reader.subject || reader.teams.includes(line.team)) &&
-  (team === undefined || line.team === team) &&
-  (name === undefined || foldText(line.service) === foldText(name)) &&
-  (outcome === undefined || hasOutcome(line, outcome)) &&
-  (tool === undefined || isTool(line, tool)) &&
-  (note === undefined || isCaller(line, note))
+/** A log has far more lines than tools or callers, so each of those is compared once. */
+const remembered = (keyOf: (line: Line) => string, test: (line: Line) => boolean): ((line: Line) => boolean) => {
+  const known = new Map<string, boolean>()
+  return (line) => known.getOrInsertComputed(keyOf(line), () => test(line))
+}
+
+export const matcherOf = ({
+  team,
+  name,
+  tool,
+  subject,
+  note,
+  outcome,
+  requestId,
+  reader,
+}: Filter): ((line: Line) => boolean) => {
+  const hasTool = remembered(
+    (line) => `${line.service}\n${line.tool}`,
+    (line) => isTool(line, tool ?? ''),
+  )
+  const hasCaller = remembered(
+    (line) => `${line.subject}\n${line.note}`,
+    (line) => isCaller(line, note ?? ''),
+  )
+  return (line) =>
+    (subject ?? line.subject) === line.subject &&
+    (requestId ?? line.requestId) === line.requestId &&
+    (reader === undefined || line.subject === reader.subject || reader.teams.includes(line.team)) &&
+    (team === undefined || line.team === team) &&
+    (name === undefined || foldText(line.service) === foldText(name)) &&
+    (outcome === undefined || hasOutcome(line, outcome)) &&
+    (tool === undefined || hasTool(line)) &&
+    (note === undefined || hasCaller(line))
+}
 
 /** An issuer need not be a URL. A name such as "C# bot" is no subject, nor is a name with its id in parentheses. */
 const SUBJECT = /^(?:token:\S+|cluster key)$|^(?!.* \(.+\)$).*\S#\S/is
