@@ -14,6 +14,11 @@ const importsOf = (file: string, seen = new Set<string>()): string[] => {
 
 test('the main entry runs in browsers: it imports no Node modules', () => {
   const imported = [...new Set(importsOf('index.ts'))].sort()
-  assert.deepEqual(imported, ['@noble/curves/ed25519.js', '@noble/hashes/sha2.js', '@rollcall/protocol'])
+  assert.deepEqual(imported, [
+    '@noble/curves/ed25519.js',
+    '@noble/hashes/sha2.js',
+    '@noble/hashes/utils.js',
+    '@rollcall/protocol',
+  ])
   assert.ok(importsOf('node.ts').includes('node:crypto'))
 })
