@@ -1,4 +1,5 @@
 /** Tests what a node does with the membership that it has saved, and without one (C4, G5). */
+
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,13 +7,14 @@ import { after, afterEach, test } from 'node:test'
 import { CLUSTER_KEY_FILE, KEY_FILE, loadNodeKey, MEMBERSHIP_FILE, makeBackup, restoreBackup } from '@rollcall/data'
 import {
   type Config,
-  decide,
   type Invitation,
   invite,
   parseInvitation,
   type RunningNode,
+  requireClusterKey,
   startNode,
 } from '@rollcall/node'
+import { signDecision } from '@rollcall/protocol'
 import { configIn, newFolder, removeFolders, until } from './node-kit.ts'
 
 const running: RunningNode[] = []
@@ -116,8 +118,9 @@ const problemsOf = (node: RunningNode): readonly string[] =>
 test('G5: a removed member is no longer dialed, not even at the address of the invitation', async () => {
   const { home, away, founder, guest, invitation } = await pair()
   await founder.stop()
-  const decision = { kind: 'remove', subjects: [founder.registry.cluster.nodeId], nowMs: Date.now() } as const
-  assert.ok((await guest.registry.cluster.decide(await decide(config(home), decision))).ok)
+  const decision = { kind: 'remove', subjects: [founder.registry.cluster.nodeId], issuedAtMs: Date.now() } as const
+  const signed = await signDecision(await requireClusterKey(config(home)), decision)
+  assert.ok((await guest.registry.cluster.decide(signed)).ok)
   await holds('dropped', () => savedIn(away).members.length + savedIn(away).addresses.length === 0)
   await guest.stop()
   assert.deepEqual(problemsOf(await start(config(away), { invitation })), [])

@@ -9,12 +9,18 @@ import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { hasGivenToken } from './admin-token.ts'
 
 /** @throws UsageError if the configuration is invalid or the cluster key is missing. */
-export const withClusterKey = async <T>(
+export const withClusterKey = <T>(
   context: Context,
   options: DataOptions,
   use: (config: Config, node: typeof import('@rollcall/node')) => Promise<T>,
+): Promise<T> => withKeyConfig(context, options, async (config) => use(config, await import('@rollcall/node')))
+
+const withKeyConfig = async <T>(
+  context: Context,
+  options: DataOptions,
+  use: (config: Config, node: typeof import('@rollcall/node/cluster-key')) => Promise<T>,
 ): Promise<T> => {
-  const node = await import('@rollcall/node')
+  const node = await import('@rollcall/node/cluster-key')
   const saved = namesKey(context, options) ? undefined : context.savedCluster?.folder
   const config = await nodeConfig(context, saved === undefined ? options : { ...options, data: saved })
   try {
@@ -44,9 +50,16 @@ export const invitationsOfKey = (
     return { folder, listed: listedInvitations(folder) }
   })
 
+/** One command can sign hundreds of decisions. */
+const keys = new WeakMap<Context, Map<string, Promise<ClusterKey>>>()
+
 /** Reads the cluster key. All later requests of the command prove it, and need no token. @throws UsageError */
 export const clusterKey = async (context: Context, options: DataOptions): Promise<ClusterKey> => {
-  const key = await withClusterKey(context, options, (config, node) => node.requireClusterKey(config))
+  const key = await keys
+    .getOrInsert(context, new Map())
+    .getOrInsertComputed(JSON.stringify([options.data, options.config, options.set]), () =>
+      withKeyConfig(context, options, (config, node) => node.requireClusterKey(config)),
+    )
   context.prove(key)
   return key
 }

@@ -3,11 +3,11 @@
 import type { ConfirmationJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
-import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject } from '@rollcall/protocol'
+import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject, signDecision } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { clusterKey, ForeignKeyError, withClusterKey } from './cluster-key.ts'
+import { clusterKey, ForeignKeyError } from './cluster-key.ts'
 
 const NAMED_MAX = 3
 
@@ -43,10 +43,9 @@ export const decideAll = async (
 export const submitDecision = async (
   context: Context,
   options: DataOptions,
-  decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
+  { nowMs, ...content }: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
 ): Promise<ConfirmationJson & JsonObject> => {
-  await clusterKey(context, options)
-  const signed = await withClusterKey(context, options, (config, { decide }) => decide(config, decision))
+  const signed = await signDecision(await clusterKey(context, options), { ...content, issuedAtMs: nowMs })
   try {
     return await context.client().decide(signed)
   } catch (error) {

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { CLUSTER_KEY_FILE, loadSeedFile, readSeedFile, SEED_BYTES, wrongLength } from '@rollcall/data'
+import { CLUSTER_KEY_FILE, loadSeedFile, readSeedFile, SEED_BYTES, wrongLength } from '@rollcall/data/files'
 import { decodeText, nativeSigner } from '@rollcall/identity/node'
 import { base16, fromBase16, isJsonObject, parseJsonObject, type Signer, teamSeed } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Cluster, Log } from '@rollcall/core'
-import { SEED_BYTES } from '@rollcall/data'
+import { SEED_BYTES } from '@rollcall/data/files'
 import {
   CERTIFICATE_BYTES,
   decodeWith,

@@ -6,8 +6,8 @@ import { issueCertificate, type NodeId, nodeIdOf } from '@rollcall/protocol'
 import type { Config } from '../config/index.ts'
 import { ClusterKeyError } from './cluster-key.ts'
 import { ADDRESSES_MAX, formatInvitation, parseInvitation } from './invitation.ts'
+import { requireClusterKey } from './required-key.ts'
 import { readMembershipFile } from './saved-membership.ts'
-import { requireClusterKey } from './sign-decision.ts'
 
 export interface InviteOptions {
   /** Id of an existing node. Default: the invitation creates a new node key. */

@@ -1,9 +1,11 @@
+/** The cluster key for a command. Those that only sign with it load this file, and not the node. */
 import { join } from 'node:path'
-import { MEMBERSHIP_FILE } from '@rollcall/data'
-import { type Decision, signDecision } from '@rollcall/protocol'
+import { MEMBERSHIP_FILE } from '@rollcall/data/files'
 import type { Config } from '../config/index.ts'
 import { type ClusterKey, ClusterKeyError, clusterKeyFile, readClusterKey } from './cluster-key.ts'
 import { isAmong, readMembershipFile } from './saved-membership.ts'
+
+export { ClusterKeyError, clusterKeyFile }
 
 /** Reads the cluster key of this machine. @throws ClusterKeyError if it is missing, or if its node knows that it was replaced. */
 export const requireClusterKey = async (config: Config): Promise<ClusterKey> => {
@@ -19,13 +21,4 @@ export const requireClusterKey = async (config: Config): Promise<ClusterKey> => 
   throw new ClusterKeyError(
     `no cluster key at ${file.path}. Run this command on the machine that created the cluster, and pass --data DIR, the folder with its cluster.key, or --config FILE if the configuration names the key.`,
   )
-}
-
-/** Signs an operator decision for `POST /v1/cluster/decisions`. */
-export const decide = async (
-  config: Config,
-  decision: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
-): Promise<Uint8Array> => {
-  const { nowMs, ...content } = decision
-  return signDecision(await requireClusterKey(config), { ...content, issuedAtMs: nowMs })
 }

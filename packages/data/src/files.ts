@@ -1,0 +1,3 @@
+/** The small files of a data directory. Commands load this without the store. */
+export * from './file-names.ts'
+export * from './seed-file.ts'
