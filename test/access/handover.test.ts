@@ -4,13 +4,14 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createStore, makeBackup, restoreBackup } from '@rollcall/data'
-import { decide, establishMembership, loadConfig } from '@rollcall/node'
+import { establishMembership, loadConfig } from '@rollcall/node'
 import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { ROLLCALL } from '../e2e/support/node-process.ts'
 import { assertAnswers, unpack } from '../releases/fixture.ts'
 import { markLoginsAsUsed, startWatcher } from '../releases/fixture-watcher.ts'
 import { Machines } from './machines.ts'
 import { eventually, statusAt } from './policy-support.ts'
+import { decide } from './sign-decision.ts'
 
 const machines = new Machines()
 after(() => machines.clear())

@@ -6,7 +6,7 @@ import { after, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { putDecision } from '@rollcall/core'
 import { createStore } from '@rollcall/data'
-import { decide, loadConfig } from '@rollcall/node'
+import { loadConfig } from '@rollcall/node'
 import { decodeDecision, hashOfToken } from '@rollcall/protocol'
 import { accountAt, WHOAMI } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { clusterTokenId as idOf } from '../../packages/cli/src/credentials/cluster-tokens.ts'
@@ -15,6 +15,7 @@ import { parseFileService } from '../../packages/watcher/src/sources/local-serve
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { Machines } from './machines.ts'
 import { CLOSED, eventually, statusAt } from './policy-support.ts'
+import { decide } from './sign-decision.ts'
 
 const machines = new Machines()
 const { folder } = machines

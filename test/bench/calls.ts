@@ -1,6 +1,7 @@
 import { agents } from './calls/agents.ts'
 import { bridge } from './calls/bridge.ts'
 import { callers } from './calls/callers.ts'
+import { commands } from './calls/commands.ts'
 import { conformance } from './calls/conformance.ts'
 import { cost } from './calls/cost.ts'
 import { flood } from './calls/flood.ts'
@@ -95,6 +96,7 @@ export const calls = [
     what: 'start and memory of `rollcall mcp`, beside an official server and an idle process',
     run: bridge,
   },
+  { name: 'commands', what: 'CPU time of short commands, beside an empty program', run: commands },
   { name: 'editors', what: 'four real editors with the entries of `rollcall connect`', run: editors },
   { name: 'calls-public', what: 'the official MCP clients with six public servers', run: publicServers },
 ]

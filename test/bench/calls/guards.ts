@@ -1,10 +1,11 @@
 /** What access costs a call. A release and the checkout take turns at the same server, and then a guarded service and a free one do. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { decide, loadConfig } from '@rollcall/node'
+import { loadConfig } from '@rollcall/node'
 import { base64 } from '@rollcall/protocol'
 import { RELAY } from '../../../packages/calls/test/nodes/relay/support/exposed.ts'
 import { httpByHand } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { decide } from '../../access/sign-decision.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { withBothBundles } from '../bundles.ts'
 import { cpuMicrosOf } from '../cpu.ts'

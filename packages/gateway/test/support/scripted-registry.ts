@@ -192,6 +192,7 @@ export class ScriptedRegistry implements Registry {
     confirmation: async () => ({ unconfirmed: [], stored: 1, fullNodes: 1 }),
     knowsRevocations: () => true,
     noteTokenless: () => undefined,
+    warn: () => undefined,
     isClusterKey: () => false,
     isMember: () => true,
     nodeId: NODE,

@@ -4,12 +4,18 @@ import type { HttpContext } from '../context.ts'
 /** A line for each request would add to the load. */
 const PAUSE_MS = 10_000
 
-/** Returns a function that names the sender of a rejected request in the log, now and then. A flood makes up most of those. */
-export const overloadWarning = ({ clock, log }: HttpContext): ((request: FastifyRequest) => void) => {
+/** An operator who hears of failed requests must still find the cause. */
+const SHOWN_MS = 300_000
+const WARNING =
+  'this node has rejected requests within the last five minutes, because it had more than it can process; its log names their senders'
+
+/** Returns a function that warns of a rejected request, and names its sender in the log, now and then. A flood makes up most of those. */
+export const overloadWarning = ({ clock, log, registry }: HttpContext): ((request: FastifyRequest) => void) => {
   let nextMs = Number.NEGATIVE_INFINITY
   return ({ callerAddress, forwarded, principal }) => {
     if (clock.monotonicMs() < nextMs) return
     nextMs = clock.monotonicMs() + PAUSE_MS
+    registry.cluster.warn('overloaded', WARNING, SHOWN_MS)
     log.warn('the node is overloaded, and rejects requests such as one of this caller', {
       address: forwarded?.address || callerAddress,
       caller: principal.subject,

@@ -123,10 +123,11 @@ export class ClusterService implements Cluster {
     this.#init.health.tokenless.note(address)
   }
 
-  warn(kind: ClusterWarning['kind'], text: string | undefined): void {
-    const { ownWarnings } = this.#init.health
-    if (text === undefined) ownWarnings.delete(kind)
-    else ownWarnings.set(kind, { kind, nodes: [this.nodeId], text })
+  warn(kind: ClusterWarning['kind'], text: string | undefined, forMs = Number.POSITIVE_INFINITY): void {
+    const { health, clock } = this.#init
+    const untilMs = clock.monotonicMs() + forMs
+    if (text === undefined) health.ownWarnings.delete(kind)
+    else health.ownWarnings.set(kind, { warning: { kind, nodes: [this.nodeId], text }, untilMs })
   }
 
   self(): NodeView {

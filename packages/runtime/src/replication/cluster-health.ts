@@ -43,7 +43,8 @@ export type Health = Omit<ClusterView, 'nodes'>
 export class ClusterHealth {
   readonly tokenUse: TokenUse
   readonly tokenless: Tokenless
-  readonly ownWarnings: Map<ClusterWarning['kind'], ClusterWarning> = new Map()
+  readonly ownWarnings: Map<ClusterWarning['kind'], { readonly warning: ClusterWarning; readonly untilMs: number }> =
+    new Map()
   searchModel: ClusterView['searchModel']
   readonly #init: ClusterHealthInit
   /** Warnings that were logged and still apply. */
@@ -77,7 +78,7 @@ export class ClusterHealth {
     const warnings = [
       ...warningsOf({ state, settings, now, searchModel }),
       ...this.tokenUse.warnings(),
-      ...this.ownWarnings.values(),
+      ...[...this.ownWarnings.values()].flatMap(({ warning, untilMs }) => (now.monotonicMs < untilMs ? warning : [])),
     ]
     const isWhole = missing.length === 0 && unlisted.length === 0
     const problem = state.ready ? ownProblem() : undefined

@@ -64,8 +64,8 @@ export interface Cluster {
   allSupport(feature: Feature): boolean
   /** Notes that a request from this address was refused because it had no token. */
   noteTokenless(address: string): void
-  /** Shows a warning about this node, which only a part outside the runtime can know of. Undefined ends it. */
-  warn(kind: 'backup_failed' | 'certificate_expiring', text: string | undefined): void
+  /** Shows a warning about this node, which only a part outside the runtime can know of. It ends with undefined, or after `forMs`. */
+  warn(kind: 'backup_failed' | 'certificate_expiring' | 'overloaded', text: string | undefined, forMs?: number): void
   readonly teams: Pick<ManagedTeams, 'get' | 'list' | 'denial'>
   /** Returns the managed team of the entity that has this key, or else the developer that has it. */
   developerOfKey(publicKey: Uint8Array): DeveloperId
@@ -198,6 +198,8 @@ export const WARNING_KINDS = {
   backup_failed: false,
   /** The TLS certificate of this node ends soon. */
   certificate_expiring: false,
+  /** This node has lately rejected requests, because it had more than it can process. */
+  overloaded: false,
 } as const
 
 export interface ClusterWarning {

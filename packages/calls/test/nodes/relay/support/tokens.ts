@@ -1,8 +1,9 @@
 /** Tokens of the cluster, signed with its key file. */
 import { randomBytes } from 'node:crypto'
 import { RollcallClient } from '@rollcall/client'
-import { type Config, decide } from '@rollcall/node'
+import type { Config } from '@rollcall/node'
 import { type DeveloperId, hashOfToken, type Scope, tokenIdOf } from '@rollcall/protocol'
+import { decide } from '../../../../../../test/access/sign-decision.ts'
 
 export const idOfToken = (token: string): string => tokenIdOf(hashOfToken(token))
 
