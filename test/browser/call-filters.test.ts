@@ -52,6 +52,7 @@ test('each value that the page of calls prints finds exactly its calls', { skip:
       Tool: [id, id.replace(/.*?\//, ''), id.replace(/.*?:/, '')],
       Outcome: [
         ...outcome.split('\n'),
+        outcome.replace('\n', ' '),
         ...({ forbidden: ['refused'], 'tool error': ['failed'] }[outcome.split('\n')[0]] ?? []),
       ],
       Caller: [

@@ -53,6 +53,8 @@ for (const editor of EDITOR_NAMES.filter((name) => name !== 'claude-desktop'))
     inProject(async ({ at, put, call, expect }) => {
       const name = `shop/${PROJECT_FILES[editor]}`
       put(name, printed(editor))
+      const alone = await call(['doctor', '--editor', editor])
+      assert.match(alone.stdout, new RegExp(`uses rollcall in ${RegExp.escape(at(name))}, for ${registry}`))
       await expect(editor, new RegExp(`the entry rollcall in ${RegExp.escape(at(name))} (comes first|mixes its)`))
       put(name, printed(editor).replace('rollcall', 'other'))
       assert.equal((await call(['doctor', '--editor', editor])).code, 0)
@@ -250,7 +252,7 @@ test('doctor names an entry that is missing, and one that needs a file that is g
     assert.match(await doctor(), /has no entry.*\n.*connect cursor --write/)
     put('token', 'abc')
     await connect('cursor', ['--token-file', at('token')])
-    assert.match(await doctor(), /Cursor uses rollcall/)
+    assert.match(await doctor(), new RegExp(`Cursor uses rollcall in .*, for ${registry}`))
     rmSync(at('token'))
     assert.match(await doctor(), /needs .*token, which is gone/)
   }))

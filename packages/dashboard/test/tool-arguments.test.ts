@@ -113,3 +113,12 @@ test('a schema that grows without end gives a draft and a list of bounded size',
   for (const schema of endless)
     assert.ok(JSON.stringify(draftArguments(schema)).length < 1e6 && fieldsOf(schema).length < 20_000)
 })
+
+test('the fields of a union say to which alternative they belong', () => {
+  const kind = (name) => ({ type: 'object', properties: { kind: { const: name } }, required: ['kind'] })
+  const fields = fieldsOf({ properties: { pay: { oneOf: [kind('card'), kind('invoice'), { type: 'null' }] } } })
+  assert.deepEqual(
+    fields.slice(1).map(({ type, limits }) => `${type} ${limits}`),
+    ['"card" in alternative 1 of 2', '"invoice" in alternative 2 of 2'],
+  )
+})

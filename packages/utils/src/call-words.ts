@@ -23,7 +23,7 @@ export const callerText = ({ subject, note }: Actor): string => {
 /** Returns `callerText`, and each part of it that somebody may copy alone. */
 export const namesOfCaller = (actor: Actor): readonly string[] => {
   const id = idOf(actor.subject)
-  return [callerText(actor), actor.note, actor.subject, id, id.slice(0, ID_CHARS)]
+  return [callerText(actor), actor.note, actor.subject, shortId(actor.subject), id, id.slice(0, ID_CHARS)]
 }
 
 /** Returns the subject if this is what `callerText` says of a token. */

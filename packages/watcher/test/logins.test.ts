@@ -51,6 +51,7 @@ test('what cannot work is refused with the reason', () => {
     [{ login: 'each', shared: true }, /cannot each have an account/],
     [{ login: 'each', headers: { 'X-Key': caller('secret') } }, /not both/],
     [{ login: 'shared', headers: { Authorization: 'Bearer fixed' } }, /sends the header Authorization itself/],
+    [{ headers: { 'X-User': { 'caller.id': null } } }, /X-User is not a text; put its value in quotes/],
     [{ login: 'every' }, /expected one of each, shared, optional, none/],
     [{ login: 'each', client_secret: 'one' }, /needs a client_id/],
     [{ login: 'each', client_id: 'one', client_secret: `\${SECRET}` }, /SECRET is not set/],

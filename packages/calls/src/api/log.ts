@@ -126,7 +126,7 @@ const filterOf = ({
   return mapResult(query.service === '' ? ok({}) : serviceFilter(registry, query.service), (service) => ({
     ...withoutEmpty({
       ...withTool(registry, service, query.tool),
-      outcome: query.outcome.toLowerCase().replaceAll(' ', '_'),
+      outcome: query.outcome.toLowerCase().replace(/\s+/g, '_'),
       requestId: query.request_id,
     }),
     ...callerFilter(query.caller),

@@ -17,7 +17,7 @@ const isCaller = (line: Line, text: string): boolean => {
 }
 
 const hasOutcome = ({ outcome = 'unfinished', refusal }: Line, text: string): boolean =>
-  [outcome, kindOfOutcome(outcome), refusal].includes(text)
+  [outcome, kindOfOutcome(outcome), refusal, `${outcome}_${refusal}`].includes(text)
 
 /** A log has far more lines than tools or callers, so each of those is compared once. */
 const remembered = (keyOf: (line: Line) => string, test: (line: Line) => boolean): ((line: Line) => boolean) => {

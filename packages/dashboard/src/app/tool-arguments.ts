@@ -63,6 +63,15 @@ const argumentOf = (read: ReadSchema, schema: Members): Pick<Argument, 'type' | 
   return { type: typeOf(read, schema), limits: [...new Set(limits)], description }
 }
 
+/** Otherwise the fields of all alternatives would seem to be required at once. */
+const asAlternatives = (choices: readonly (readonly Argument[])[]): readonly Argument[] => {
+  const lists = choices.filter((fields) => fields.length > 0)
+  if (lists.length < 2) return lists.flat()
+  return lists.flatMap((fields, at) =>
+    fields.map((field) => ({ ...field, limits: [`in alternative ${at + 1} of ${lists.length}`, ...field.limits] })),
+  )
+}
+
 /** @param above the `properties` on the way here. A model that contains itself is listed once. */
 const fieldsOf = (read: ReadSchema, schema: Members, path: string, above: readonly unknown[]): readonly Argument[] => {
   const { properties, required, items, additionalProperties } = schema
@@ -78,7 +87,7 @@ const fieldsOf = (read: ReadSchema, schema: Members, path: string, above: readon
   }))
   return [
     ...own.toSorted((a, b) => Number(b.isRequired) - Number(a.isRequired)),
-    ...itemsOf(schema.anyOf ?? schema.oneOf).flatMap((choice) => within(choice, path)),
+    ...asAlternatives(itemsOf(schema.anyOf ?? schema.oneOf).map((choice) => within(choice, path))),
     ...placesOf(schema).flatMap((place, at) => within(place, `${path}[${at}]`)),
     ...within(items, `${path}[]`),
     ...within(additionalProperties, below('*')),

@@ -275,8 +275,11 @@ const withLoginOf = (url: Address | undefined, headers: Target['headers']): Targ
 const headersOf = (entry: Members): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(entry.mapping('headers')).flatMap(([name, text]) => {
-      if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || typeof text !== 'string')
+      if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name))
         throw new ServiceError('headers', 'headers is invalid; expected lines of the form NAME: VALUE')
+      // To YAML, a value that begins with a brace is a mapping.
+      if (typeof text !== 'string')
+        throw new ServiceError('headers', `the header ${name} is not a text; put its value in quotes`)
       const value = entry.expand(text)
       if (value !== undefined && /[^\t\x20-\x7e\x80-\xff]/.test(value))
         throw new ServiceError('headers', `the header ${name} has a character that HTTP does not allow`)
