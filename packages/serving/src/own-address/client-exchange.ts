@@ -15,12 +15,14 @@ import {
   type McpMessage,
   objectAt,
   RPC_CODE,
+  type Tool,
 } from '@rollcall/protocol'
 import { cancellationOf, IGNORE, LOST_ANSWER, NotSent } from '@rollcall/upstream'
 import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
-import { serveGuest } from './guest.ts'
+import { SessionTools } from '../tool-calls/session-tools.ts'
+import { isOlderThan, serveGuest } from './guest.ts'
 import { toServer } from './offered.ts'
 import { fingerprintOf } from './permitted.ts'
 import { Reply } from './reply.ts'
@@ -40,6 +42,8 @@ export class ClientExchange implements Exchange {
   readonly #newId: string | undefined
   /** The watcher greets the server in place of the client. */
   readonly #isGuest: boolean
+  /** The called tool, if the watcher must write its arguments into headers and adapt its result. */
+  #tool: Tool | undefined
 
   constructor(request: Admitted, { id }: ClientSession) {
     const { envelope, server, offer, write } = request
@@ -82,9 +86,11 @@ export class ClientExchange implements Exchange {
       : server.connect(visitor)
   }
 
-  async fingerprintIn({ listed }: Session): Promise<string | undefined> {
+  async fingerprintIn({ listed }: Session, { client }: Link, signal: AbortSignal): Promise<string | undefined> {
     const { server, envelope } = this.#request
     const name = calledTool(this.#message) ?? ''
+    if (client !== undefined && isOlderThan(client, this.#message as McpMessage))
+      this.#tool = (await SessionTools.of(client, this.#request).find(name, undefined, signal))?.live
     // A call of an API follows its latest document, whatever the client has listed.
     const operation = envelope.permit && server.api?.tools.find((tool) => tool.name === name)
     return operation ? fingerprintOf(operation, server.target.secrets) : listed?.get(name)
@@ -134,7 +140,7 @@ export class ClientExchange implements Exchange {
       if (client === undefined) return await channel.send(outgoing, reply)
       const isShared = server.target.isShared === true
       const callerHeaders = isShared ? access?.callerHeaders : undefined
-      await serveGuest(client, { ...outgoing, callerHeaders }, reply, isShared)
+      await serveGuest(client, { ...outgoing, callerHeaders }, reply, isShared, this.#tool)
     } finally {
       cancelTimer?.()
       if (id !== undefined && requests.get(id) === ending) requests.delete(id)

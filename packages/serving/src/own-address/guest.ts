@@ -10,23 +10,30 @@ import {
   objectAt,
   responseTo,
   servedOf,
+  type Tool,
   textAt,
   withTextAt,
 } from '@rollcall/protocol'
 import type { McpClient } from '@rollcall/upstream'
 import { acceptsStream, type Greeting, type Outgoing, SUBSCRIPTION, untilAborted } from '@rollcall/upstream'
 import { TASK_NOTICE } from '../agents/agent-channel.ts'
+import { asOlderResponse, withLogs } from './older-client.ts'
 import type { Reply } from './reply.ts'
 
 /** Each would change the session of the others, or does not exist in a session without a handshake. */
 const ANSWERED_HERE: ReadonlySet<string | undefined> = new Set(['logging/setLevel', 'resources/unsubscribe'])
 
-/** @throws Error, or `NotSent` if nothing has run. */
+/** True if the client has begun with a handshake, and the session has none. */
+export const isOlderThan = ({ greeting }: McpClient, message: McpMessage): boolean =>
+  greeting.isStateless && !isStateless(message)
+
+/** @param tool the one that an older client calls. @throws Error, or `NotSent` if nothing has run. */
 export const serveGuest = async (
   session: McpClient,
   sent: Outgoing,
   reply: Reply,
   isShared: boolean,
+  tool: Tool | undefined,
 ): Promise<void> => {
   const { message, signal, callerHeaders } = sent
   if (message === undefined) return listen(session, reply, signal)
@@ -47,9 +54,10 @@ export const serveGuest = async (
   const pass = (one: McpMessage): Promise<void> | undefined => reply.onPart({ message: withIdsOf(message, one) })
   const onNotification: typeof pass = (one) =>
     one.method === TASK_NOTICE || (acceptsStream(sent.headers) && !isAnybodys(one)) ? pass(one) : undefined
-  await pass(
-    await session.ask(message, { signal, headers: Object.fromEntries(headers), callerHeaders, onNotification }),
-  )
+  const options = { signal, headers: Object.fromEntries(headers), callerHeaders, onNotification }
+  if (!isOlderThan(session, message)) return pass(await session.ask(message, options))
+  reply.adapted = (response) => asOlderResponse(response, tool?.outputSchema)
+  await pass(await session.askInRounds(withLogs(message), { ...options, inputSchema: tool?.inputSchema }))
 }
 
 /** Gives a message about a request the ids that the guest has chosen, in place of those of our client. */

@@ -39,6 +39,8 @@ export class Reply implements Receiver {
   response: McpMessage | undefined
   /** Returns the id of the session that this answer begins. */
   newSession: () => string | undefined = () => undefined
+  /** Gives a response the form of the client's revision. It comes after the rules, which know the server's own definitions. */
+  adapted: (response: McpMessage) => McpMessage = (response) => response
   readonly #asked: McpMessage | undefined
   readonly #offer: () => Offer
   readonly #write: Incoming['write']
@@ -71,7 +73,8 @@ export class Reply implements Receiver {
     if (this.isOver) return undefined
     if (sent?.method === TASK_NOTICE) return this.#write({ task: String(sent.params.task) })
     const asked = this.#asked
-    const message = sent && toClient(sent, asked, this.#offer(), this.newSession() !== undefined)
+    const offered = sent && toClient(sent, asked, this.#offer(), this.newSession() !== undefined)
+    const message = offered && offered.method === undefined ? this.adapted(offered) : offered
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal && asked.method !== 'tools/call') this.response = sent
     if (this.#head !== undefined && this.#state === 'streaming') {

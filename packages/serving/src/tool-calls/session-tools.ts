@@ -55,12 +55,16 @@ export class SessionTools {
   }
 
   /** Reads the list again before it reports a tool as missing, or with none of the expected fingerprints. @throws Error */
-  async find(name: string, expected: readonly unknown[], signal: AbortSignal): Promise<SessionTool | undefined> {
+  async find(
+    name: string,
+    expected: readonly unknown[] | undefined,
+    signal: AbortSignal,
+  ): Promise<SessionTool | undefined> {
     const kept = this.#list
     if (kept?.read !== undefined) {
       const isFresh = this.#server.clock.monotonicMs() - kept.read.atMs < FRESH_MS && kept.api === this.#server.api
       const tool = isFresh ? this.#findIn(kept, name) : undefined
-      if (tool !== undefined && expected.includes(tool.fingerprint)) return tool
+      if (tool !== undefined && expected?.includes(tool.fingerprint) !== false) return tool
     }
     const list = kept === undefined || kept.read !== undefined ? this.#newList() : kept
     await untilAborted(signal, list.reading)
