@@ -13,6 +13,10 @@ export const OWNER_PATHS = { restart: '/restart', diagnosis: '/diagnosis' } as c
 /** For the definitions that no record has: tools that approval has refused in a session (Q5a), and skills (Q5b). */
 export const REFUSED_PATH = '/refused'
 
+/** With it, a client names its `window` at the own address of a service. */
+export const WINDOW_HEADER = 'rollcall-window'
+export const WINDOW_CHARS_MAX = 100
+
 type Headers = Readonly<Record<string, string>>
 
 /** The caller's client speaks with the server itself, at the own address of the service (R12). */
@@ -20,6 +24,8 @@ export interface ClientSession {
   readonly kind: 'client'
   /** Undefined begins a session, or does without one. */
   readonly id: string | undefined
+  /** Tells the clients of one caller apart if they have no session. */
+  readonly window?: string | undefined
 }
 
 /** The watcher is the server's client, and keeps a session for each window of a caller. That serves `call_tool` and the API. */
@@ -115,7 +121,7 @@ const optionalText = (value: Json | undefined): string | undefined => (typeof va
 
 const sessionIn = (fields: JsonObject): CallEnvelope['session'] | undefined => {
   const { kind, id, name, isModel, definition } = fields
-  if (kind === 'client') return { kind, id: optionalText(id) }
+  if (kind === 'client') return { kind, id: optionalText(id), window: optionalText(fields.window) }
   if (kind !== 'window' || typeof name !== 'string' || typeof definition !== 'string') return undefined
   const onlyReads = fields.onlyReads === true
   const [holder, task] = [optionalText(fields.holder), stepIn(objectAt(fields, 'task'))]

@@ -27,6 +27,7 @@ import {
   SELECTION_LIMITS,
   type Selection,
   traceIn,
+  WINDOW_CHARS_MAX,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { leaving } from '../api/line-answer.ts'
@@ -43,7 +44,6 @@ type Mcp = typeof import('./server.ts')
 
 const SESSION = 'mcp-session-id'
 const TAG_CHARS_MAX = 500
-const WINDOW_CHARS_MAX = 100
 
 /** What `/mcp` and the own addresses of services have in common. */
 export const MCP_ROUTE = {

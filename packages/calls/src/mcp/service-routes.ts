@@ -24,6 +24,8 @@ import {
   reworded,
   traceIn,
   unclearRequest,
+  WINDOW_CHARS_MAX,
+  WINDOW_HEADER,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Calls } from '../calls.ts'
@@ -96,7 +98,8 @@ const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): P
   }
   const reached = unlessRebound(context.registry, params.name, service)
   if (!reached.ok) return refuse(call, message, beforeSending(reached))
-  const session = { kind: 'client', id: request.headers['mcp-session-id']?.toString() } as const
+  const window = request.headers[WINDOW_HEADER]?.toString().slice(0, WINDOW_CHARS_MAX)
+  const session = { kind: 'client', id: request.headers['mcp-session-id']?.toString(), window } as const
   const sent = await calls.send(
     { session, verb, headers, message, onFrame: (one) => client.write(one), ...asker },
     service,

@@ -2,7 +2,6 @@
  * Carries the messages of an editor to a node, and back. To the editor it is one server that never goes away, because some editors
  * never reconnect. Messages keep their text, so large numbers keep their digits.
  */
-import { randomUUID } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import {
   type Attempt,
@@ -97,7 +96,7 @@ export class Bridge {
   async stop(): Promise<void> {
     this.#stopping.abort()
     await this.settled()
-    await this.#session.close(this.#init.isOwnAddress)
+    await this.#session.close()
   }
 
   async #carry(message: McpMessage): Promise<void> {
@@ -184,7 +183,7 @@ export class Bridge {
       const sent = await (isRequest(message) ? session.ask(message, {}, signal) : session.tell(message, signal))
       const refusal = sent.ok && message.method === 'initialize' && errorIn(sent.value as McpMessage)
       if (sent.ok && !refusal) continue
-      await session.close(true)
+      await session.close()
       const cause = refusal ? refusal.message : (sent as Failure).message
       return notRun('agent_offline', `the session has ended, and no new one has begun, so nothing has run: ${cause}`)
     }
@@ -195,14 +194,13 @@ export class Bridge {
     return ok(session)
   }
 
-  /** At `/mcp`, an id of its own gives each process its own sessions at all services, also without a handshake. */
   #newSession(): Session {
     const { nodes, toEditor, isOwnAddress } = this.#init
-    return new Session(nodes, toEditor, isOwnAddress ? undefined : randomUUID())
+    return new Session(nodes, toEditor, isOwnAddress)
   }
 
   #beginAnew(): void {
-    void this.#session.close(this.#init.isOwnAddress)
+    void this.#session.close()
     this.#setUp.clear()
     ;[this.#session, this.#used] = [this.#newSession(), undefined]
   }

@@ -1,6 +1,17 @@
 /** One session of the bridge at an MCP address: its headers, its requests, and the stream on which the server speaks by itself. */
+import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Attempt, errorIn, type McpMessage, mayHaveRun, notRun, objectAt, ok } from '@rollcall/protocol'
+import {
+  type Attempt,
+  errorIn,
+  isStateless,
+  type McpMessage,
+  mayHaveRun,
+  notRun,
+  objectAt,
+  ok,
+  WINDOW_HEADER,
+} from '@rollcall/protocol'
 import { fieldOf, following, type HeaderMap, type Part } from '@rollcall/upstream/http'
 import type { Nodes, Outgoing } from './nodes.ts'
 
@@ -22,18 +33,18 @@ export class Session {
   readonly #nodes: Nodes
   readonly #toEditor: ToEditor
   readonly #end = new AbortController()
-  readonly #ownId: string | undefined
+  readonly #isOwnAddress: boolean
+  /** Gives this process its own sessions at all services, also without a handshake. */
+  readonly #window = randomUUID()
+  /** A watcher may keep a process for it, although no id says so. */
+  #hasAskedWithoutHandshake = false
   #id: string | undefined
   #version: string | undefined
 
-  /**
-   * @param ownId for `/mcp`, where the client may choose it. An id in the answer to `initialize` replaces it, because that one
-   * tells every node with which list of tools the session began.
-   */
-  constructor(nodes: Nodes, toEditor: ToEditor, ownId?: string) {
+  constructor(nodes: Nodes, toEditor: ToEditor, isOwnAddress: boolean) {
     this.#nodes = nodes
     this.#toEditor = toEditor
-    this.#ownId = ownId
+    this.#isOwnAddress = isOwnAddress
   }
 
   /** Returns the response. What the server sends before that goes to the editor. */
@@ -44,6 +55,7 @@ export class Session {
     toEditor: ToEditor = this.#toEditor,
   ): Promise<Attempt<McpMessage>> {
     const answer = new Answer(toEditor)
+    this.#hasAskedWithoutHandshake ||= isStateless(request)
     const isRepeatable = REPEATABLE.test(request.method ?? '')
     const sent = await this.#send({ verb: 'POST', message: request, headers, isRepeatable, signal }, answer)
     if (isLoss(sent, answer)) return notRun('session_ended', this.loss ?? '')
@@ -70,10 +82,11 @@ export class Session {
     })
   }
 
-  /** @param endsAtServer false if the node keeps nothing that a client could end. */
-  async close(endsAtServer: boolean): Promise<void> {
+  /** At `/mcp`, the node keeps nothing that a client could end. */
+  async close(): Promise<void> {
     this.#end.abort()
-    if (!endsAtServer || this.#id === undefined || this.loss !== undefined) return
+    const hasBegun = this.#id !== undefined || this.#hasAskedWithoutHandshake
+    if (!this.#isOwnAddress || !hasBegun || this.loss !== undefined) return
     const signal = AbortSignal.timeout(GOODBYE_MS)
     await this.#send({ verb: 'DELETE', headers: {}, isRepeatable: true, signal }, new Answer(this.#toEditor))
   }
@@ -97,11 +110,13 @@ export class Session {
   }
 
   async #send(outgoing: Omit<Outgoing, 'onPart'>, answer: Answer): Promise<Attempt<number>> {
-    const session = this.#id ?? this.#ownId
+    // At `/mcp`, a client may choose its id. That in the answer to `initialize` also says with which list of tools it began.
+    const session = this.#id ?? (this.#isOwnAddress ? undefined : this.#window)
     const sent = await this.#nodes.send({
       ...outgoing,
       headers: {
         ...(session && { 'mcp-session-id': session }),
+        ...(this.#isOwnAddress && { [WINDOW_HEADER]: this.#window }),
         ...(this.#version && { 'mcp-protocol-version': this.#version }),
         ...outgoing.headers,
       },

@@ -38,7 +38,7 @@ export const checkSelection = async (context: Context, selection: string): Promi
   // The editor may have a login or a token of its own.
   if (!context.hasTokenOrLogin && !urls.some((url) => context.nodeToken(url)))
     return unchecked('this command has no token')
-  const session = new Session(new Nodes(urls, credential), async () => undefined)
+  const session = new Session(new Nodes(urls, credential), async () => undefined, false)
   const greeting = await ask(session, 'initialize', GREETING)
   const list = greeting.ok ? await ask(session, 'tools/list', {}) : greeting
   if (!list.ok && list.code === 'node_not_ready') return unchecked(list.message)

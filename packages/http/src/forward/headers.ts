@@ -1,6 +1,6 @@
 /** Selects the headers that an edge node passes on. */
 import type { IncomingHttpHeaders } from 'node:http'
-import { KEY_PROOF_HEADER, OPERATOR_PROOF_HEADER } from '@rollcall/protocol'
+import { KEY_PROOF_HEADER, OPERATOR_PROOF_HEADER, WINDOW_HEADER } from '@rollcall/protocol'
 import { CALLER_HEADER } from '../access/forwarded-caller.ts'
 
 /** Marks passed requests (RFC 9110 §7.6.3), so that two edge nodes cannot pass one in circles. */
@@ -16,6 +16,7 @@ const REQUEST = [
   'user-agent',
   KEY_PROOF_HEADER,
   OPERATOR_PROOF_HEADER,
+  WINDOW_HEADER,
 ]
 /** Signatures of Zynd's clients (zynd-wire.md S2b, S3). Tokens of operators must not reach another machine. */
 const SIGNATURE = /^bearer(-dev)?[ \t]+ed25519:/i

@@ -42,10 +42,12 @@ export class ClientExchange implements Exchange {
   readonly #newId: string | undefined
   /** The watcher greets the server in place of the client. */
   readonly #isGuest: boolean
+  /** The session belongs to this client alone, although the server has given it no id. */
+  readonly #hasWindow: boolean
   /** The called tool, if the watcher must write its arguments into headers and adapt its result. */
   #tool: Tool | undefined
 
-  constructor(request: Admitted, { id }: ClientSession) {
+  constructor(request: Admitted, { id, window = '' }: ClientSession) {
     const { envelope, server, offer, write } = request
     const message = envelope.message && toServer(envelope.message, offer())
     const lacksGreeting = message !== undefined && !isStateless(message)
@@ -59,7 +61,9 @@ export class ClientExchange implements Exchange {
     const needsGreeting = server.isPipe || (lacksGreeting && server.target.callable?.login !== undefined)
     this.#isGuest = server.target.isShared === true || (this.#newId === undefined && needsGreeting)
     const named = id ?? this.#newId
-    this.sessionName = named ? `session ${named}` : this.#isGuest && lacksGreeting ? 'window ' : 'no session'
+    this.#hasWindow = this.#isGuest && window !== ''
+    const unnamed = this.#hasWindow || (this.#isGuest && lacksGreeting) ? `window ${window}` : 'no session'
+    this.sessionName = named ? `session ${named}` : unnamed
   }
 
   /** Answers as a server does that lacks the method. */
@@ -72,7 +76,8 @@ export class ClientExchange implements Exchange {
 
   shortcut(session: Session | undefined): Served | undefined {
     const [message, { local, isPipe }] = [this.#message, this.#request.server]
-    if (message === undefined) return this.#isPinned ? undefined : this.#reply.answer(405)
+    const endsWindow = this.#hasWindow && session !== undefined && this.#request.envelope.verb === 'DELETE'
+    if (message === undefined) return this.#isPinned || endsWindow ? undefined : this.#reply.answer(405)
     if (session !== undefined || this.#newId !== undefined || !this.#isGuest) return undefined
     if (!isRequest(message)) return this.#reply.answer(202)
     return isStateless(message) && (local?.needsHandshake ?? isPipe) ? this.refuse(NEEDS_HANDSHAKE, 200) : undefined
