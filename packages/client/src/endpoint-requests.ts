@@ -54,14 +54,20 @@ export const greetMcp = async (request: EndpointRequest, known?: McpDialect): Pr
 /** Like `greetMcp`, but the caller ends the session or the stream. */
 export const openMcp = async (request: EndpointRequest, known: McpDialect = 'stateless'): Promise<McpOpening> => {
   let refused: McpOpening = { dialect: undefined, status: 0, namesMetadata: false }
+  let unadmitted: McpOpening | undefined
   let hasFailed = false
   for (const dialect of new Set<McpDialect>([known, 'stateless', 'sessions', 'sse'])) {
     const opening = await greetIn(dialect, request)
-    if (opening.dialect !== undefined || asksForLogin(opening.status)) return opening
+    if (opening.dialect !== undefined) return opening
+    // Some servers answer 401 to anything outside a session, whatever the login. Only the handshake tells.
+    const isRefused = asksForLogin(opening.status)
+    if (isRefused && dialect === 'stateless') unadmitted = opening
+    else if (isRefused) return opening
+    if (dialect === 'sessions' && unadmitted !== undefined) return unadmitted
     if (dialect === 'sessions') refused = { ...opening, namesMetadata: false }
     hasFailed ||= opening.status >= 500
   }
-  return { ...refused, hasFailed }
+  return unadmitted ?? { ...refused, hasFailed }
 }
 
 const greetIn = async (asked: McpDialect, request: EndpointRequest): Promise<McpOpening> => {

@@ -40,8 +40,10 @@ export class McpCheck {
   }
 
   /** Call it right after a handshake. From then on, the answer that the server gives now counts as life. */
-  async learn(request: EndpointRequest): Promise<void> {
-    this.#learnFrom(await this.#ask(request))
+  async learn(request: EndpointRequest): Promise<McpAnswer> {
+    const reply = await this.#ask(request)
+    this.#learnFrom(reply)
+    return reply
   }
 
   /** A server that asks for a login is alive. Rejects if there is no answer. */

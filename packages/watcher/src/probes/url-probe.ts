@@ -37,6 +37,8 @@ export class UrlProbe implements Probe {
   #dialect: McpOpening['dialect']
   readonly #reader: McpReader
   #hadAnswer = false
+  /** How the server answered a check right after a reading in which it had accepted the login. Some refuse anything outside a session. */
+  #statusOutside: number | undefined
 
   constructor(url: string, options: UrlProbeOptions = {}) {
     this.#url = url
@@ -76,7 +78,9 @@ export class UrlProbe implements Probe {
     if (!(how instanceof McpCheck)) return check(how, options)
     return probe(this.#endpoint, options, async (request) => {
       const { isAlive, status } = await how.run(request)
-      return isAlive && !asksForLogin(status) ? ANSWERS : resultOfOther(request.url, status)
+      return isAlive && (!asksForLogin(status) || status === this.#statusOutside)
+        ? ANSWERS
+        : resultOfOther(request.url, status)
     })
   }
 
@@ -128,12 +132,15 @@ export class UrlProbe implements Probe {
   /** Tries the check on a server that has just answered. One that fails now would fail a healthy server later. */
   async #checkedBy(how: McpCheck, request: ProbeRequest, found: Detection): Promise<Detection> {
     const [learned] = await Promise.allSettled([how.learn(request)])
+    const isAdmitted = learned.status === 'fulfilled' && found.outcome === 'answers'
+    this.#statusOutside = isAdmitted ? learned.value.status : undefined
     this.#check = learned.status === 'fulfilled' ? how : { kind: 'tcp', url: request.url }
     return learned.status === 'fulfilled' ? found : { ...found, warning: ONLY_PORT }
   }
 
   /** Checks with the method for which the server wanted a login. The other may fail, or not show when the login is accepted. */
   #checkedLike(refused: McpOpening | undefined, url: string, detection: Detection): Detection {
+    this.#statusOutside = undefined
     this.#check = refused?.isOfGet ? { kind: 'http', url } : new McpCheck({ onlyPosts: true })
     return detection
   }
