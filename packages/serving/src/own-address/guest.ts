@@ -73,7 +73,8 @@ const withIdsOf = ({ text }: McpMessage, message: McpMessage): McpMessage => {
 
 const listen = async (session: McpClient, reply: Reply, signal: AbortSignal): Promise<void> => {
   const listener = (message: McpMessage): void => void reply.onPart({ message })
-  session.listen()
+  // Without a listener, our client holds no stream at a server that has no sessions.
+  session.listen({ onOpen: () => undefined, onEnd: () => true })
   session.listeners.add(listener)
   await untilAborted(signal, new Promise(() => undefined)).finally(() => session.listeners.delete(listener))
 }
