@@ -2,7 +2,7 @@
 export { following, type Part } from './channels/channel.ts'
 export { eventsIn, fieldOf } from './channels/events.ts'
 export { paramHeaders } from './client/param-headers.ts'
-export { type PlainResponse, plainFetch, wholeText } from './http/plain-fetch.ts'
+export { type PlainResponse, plainFetch, statusInWords, wholeText } from './http/plain-fetch.ts'
 export { networkReason } from './http/request.ts'
 export { routeTo } from './http/route.ts'
 export type { HeaderMap } from './types.ts'

@@ -26,6 +26,7 @@ import {
   type PlainResponse,
   plainFetch,
   routeTo,
+  statusInWords,
   wholeText,
 } from '@rollcall/upstream/http'
 
@@ -164,6 +165,8 @@ const read = async (response: PlainResponse, outgoing: Outgoing, onLife: () => v
   if (jsonrpc !== undefined || (text === '' && (response.ok || status === 405))) return { outcome: 'answered', status }
   const failure = typeof code === 'string' && Object.hasOwn(ERRORS, code) ? callFailureIn(body) : undefined
   const ran = status < 500 && !mayBeOfServer(status) ? 'no' : 'maybe'
+  if (failure === undefined && outgoing.message?.method === 'tools/call' && mayBeOfServer(status))
+    return { outcome: 'broken', ran, reason: `or the server behind it has answered ${statusInWords(status, text)}` }
   if (failure === undefined || (failure.code === 'unauthenticated' && mayBeOfServer(status)))
     return { outcome: 'broken', ran, reason: `answers HTTP ${status}, and not as a node of rollcall does` }
   // A server can write a body that looks like the refusal of a node.

@@ -24,6 +24,7 @@ import {
   textAt,
 } from '@rollcall/protocol'
 import { type Channel, following, IGNORE, LOST_ANSWER, NotSent, type Receiver, Refused } from '../channels/channel.ts'
+import { statusInWords } from '../http/plain-fetch.ts'
 import type { HeaderMap } from '../types.ts'
 import { type Greeting, type GreetingOptions, greet, statelessMeta } from './greeting.ts'
 import { paramHeaders } from './param-headers.ts'
@@ -227,7 +228,9 @@ export class McpClient {
     if (response !== undefined) return response
     // A server of the other generation may refuse a greeting in plain words.
     if (this.#greeting === undefined && status < 500) return mcpMessageOf({ error: `HTTP ${status}` })
-    throw new EndpointFault(status < 300 ? LOST_ANSWER : `answered ${status}`)
+    // The failures of other requests may be published as the cause of a check.
+    const words = message.method === 'tools/call' ? stream.words : ''
+    throw new EndpointFault(status < 300 ? LOST_ANSWER : `answered ${statusInWords(status, words)}`)
   }
 
   /** The request has been sent, so no failure of this one may say that nothing has run. */

@@ -14,6 +14,8 @@ const FAILURES_MAX = 3
 export class AnswerStream implements Receiver {
   status: number | undefined
   response: McpMessage | undefined
+  /** The body, if it is no message of JSON-RPC. */
+  words = ''
   /** Empty if the stream cannot be resumed. */
   lastEventId = ''
   retryMs = RETRY_MS
@@ -38,6 +40,7 @@ export class AnswerStream implements Receiver {
     const { message } = part
     this.lastEventId = fieldOf(part, 'id') ?? this.lastEventId
     this.retryMs = Number(fieldOf(part, 'retry')) || this.retryMs
+    if (message?.value.jsonrpc === undefined) this.words = message?.text ?? part.rest ?? ''
     if (message === undefined) return undefined
     if (message.method === undefined && (message.value.result ?? message.value.error) !== undefined)
       this.response = message

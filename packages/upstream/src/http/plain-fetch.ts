@@ -16,6 +16,7 @@ const DECODERS = new Map<string | undefined, () => Transform>([
   ['br', createBrotliDecompress],
 ])
 const WITHOUT_BODY: readonly number[] = [204, 205, 304]
+const WORDS_CHARS_MAX = 500
 const USER_AGENT = `rollcall/${CLIENT_VERSION}`
 
 /** An answer as Node gives it. Calls read this one, because a `Response` would take a fifth of the watcher's time. */
@@ -103,6 +104,12 @@ export const wholeText = async (response: Pick<PlainResponse, 'text'>, max: numb
     if (text.length > max) throw tooMuch(max)
   }
   return text
+}
+
+/** Adds a body such as "try again later". It is quoted whole or not at all, because half of a secret could no longer be hidden. */
+export const statusInWords = (status: number, body: string): string => {
+  const words = body.trim()
+  return words === '' || words.startsWith('<') || words.length > WORDS_CHARS_MAX ? `${status}` : `${status}: ${words}`
 }
 
 /** @throws TooMuch */
