@@ -82,8 +82,10 @@ export const endpointOf = (
   const isCut = front?.origin === own.origin && isBelow(base, baseOf(front))
   const isMapped = front?.origin === named?.origin && front !== undefined && !isCut && isBelow(path, baseOf(front))
   own.pathname = isMapped ? base + path.slice(baseOf(front).length) : path
+  // A card that names `localhost` knows of no proxy, unless that runs on the same machine.
+  const knowsNoProxy = LOCAL_HOST.test(named?.hostname ?? '') && !LOCAL_HOST.test(own.hostname)
   if (!isMapped && named?.origin !== own.origin && !isBelow(path, base))
-    own.pathname = base + (LOCAL_HOST.test(named?.hostname ?? '') ? path : withoutPrefix(path, base))
+    own.pathname = base + (knowsNoProxy ? path : withoutPrefix(path, base))
   // The query of the address may select the agent, or admit the watcher.
   own.search ||= named?.search ?? ''
   return own.href
