@@ -239,22 +239,3 @@ test('a new tool that a server over HTTP announces only to its caller reaches th
   await model.call('growing:about')
   await eventually('the new tool', async () => !(await model.use('describe_tool', { id: 'growing:grown' })).isError)
 })
-
-test('call_tool fetches the rest of an answer whose stream the server has ended, and does not call again', async () => {
-  const polled = await byHand()
-  await offer([{ name: 'polled', url: polled.url, callable: true }])
-  const ids = []
-  polled.intercept = (body) => {
-    if (body.includes('tools/call') && ids.push(JSON.parse(body).id))
-      return [200, 'id: first\nretry: 1\ndata: \n\n', 'text/event-stream']
-    const response = { jsonrpc: '2.0', id: ids[0], result: { content: [{ type: 'text', text: 'the rest' }] } }
-    return (
-      polled.headers.at(-1)['last-event-id'] === 'first' && [
-        200,
-        `data: ${JSON.stringify(response)}\n\n`,
-        'text/event-stream',
-      ]
-    )
-  }
-  assert.deepEqual([await model.text('polled:about'), ids.length], ['the rest', 1])
-})

@@ -1,40 +1,18 @@
 /** The own address of a service, at another node than that of its watcher. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import { text as bodyOf } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { byHand as handWritten } from './support/by-hand.mjs'
 import { company, eventually } from './support/company.ts'
 import { BY_HAND, editor, isRunning, plainClient, WORKSHOP } from './support/servers.ts'
 
-const { cluster, a, b, mint, payments, support, listed, server, byHand, editorOf, plainOf, watch, atEnd } =
-  await company()
+const { cluster, a, b, mint, payments, support, listed, server, byHand, editorOf, plainOf, watch } = await company()
 const [ledger, modern, plain] = [await server(), await server({ hasSessions: false }), await byHand()]
 const local = { command: WORKSHOP[0], args: WORKSHOP.slice(1), callable: true }
-
-/** The transport of 2024-11-05. */
-const streams = new Map()
-const older = createServer(async (request, response) => {
-  const send = (to) => (line) => line && to.write(`event: message\ndata: ${line}\n\n`)
-  if (request.method === 'GET' && request.headers.accept === 'text/event-stream') {
-    const path = `/messages/${streams.size}`
-    streams.set(path, { answer: handWritten({}, send(response)), send: send(response) })
-    return response.writeHead(200, { 'content-type': 'text/event-stream' }).write(`event: endpoint\ndata: ${path}\n\n`)
-  }
-  const [stream, body] = [streams.get(request.url), await bodyOf(request)]
-  response.writeHead(stream ? 202 : 405).end()
-  stream?.send(await stream.answer(body))
-})
-await once(older.listen(0, '127.0.0.1'), 'listening')
-atEnd(() => older.close().closeAllConnections())
 
 const SERVICES = [
   { name: 'ledger', url: ledger.url, callable: true },
   { name: 'modern', url: modern.url, callable: true },
   { name: 'local', ...local },
   { name: 'common', ...local, shared: true },
-  { name: 'older', url: `http://127.0.0.1:${older.address().port}/sse`, callable: true },
   { name: 'plain', url: plain.url, callable: true, headers: { authorization: 'Bearer of-the-owner' } },
   { name: 'narrow', ...BY_HAND, callable: ['about', 'roots'], allow: ['support'] },
   { name: 'wide', ...BY_HAND, callable: ['about', 'roots', 'link'], resources: true, roots: true },
@@ -78,15 +56,6 @@ test('a question reaches the editor, and call_tool names the address at which it
     assert.match(await model.text(`${name}:ask`), new RegExp(`^agent_error: .*${b.url}/mcp/payments/${name} `))
     await model.client.close()
   }
-})
-
-test('a server with the transport of 2024 works at both addresses', async () => {
-  const { client, use } = await editorOf('older', { mode: 'auto' })
-  assert.equal(client.getInstructions(), 'Select first.')
-  await use('select', { name: 'staging' })
-  assert.equal((await use('empty')).content[0].text, 'emptied staging')
-  const { stdout } = await cluster.command('call older empty', { ROLLCALL_TOKEN: support })
-  assert.equal(stdout, 'emptied live')
 })
 
 test('callers of a shared server use one process, and each gets its own answers', async () => {

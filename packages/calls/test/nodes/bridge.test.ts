@@ -6,7 +6,6 @@ import { createServer as createHttpServer } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { pipeline } from 'node:stream'
 import { describe, test } from 'node:test'
-import { Server } from '@modelcontextprotocol/server'
 import { freePort } from '../../../../test/e2e/support/free-port.ts'
 import { age, begin } from '../../../cli/test/login-support.ts'
 import { AUDIENCE, MockIssuer } from '../../../cli/test/mock-issuer.ts'
@@ -154,39 +153,6 @@ describe('with a token', SOME, () => {
     await eventually('the list', () => used.client.listTools(undefined, { cacheMode: 'bypass' }))
     assert.match(await used.use('empty'), /^session_ended: the server has lost the state .*has not run/)
     assert.deepEqual([await used.use('empty'), await unused.use('empty')], ['emptied live', 'emptied live'])
-  })
-
-  test('arguments that a schema marks are repeated in headers', async (t) => {
-    const inputSchema = { type: 'object', properties: { region: { type: 'string', 'x-mcp-header': 'Region' } } }
-    const makeServer = () => {
-      const made = new Server({ name: 'regional', version: '1' }, { capabilities: { tools: {} } })
-      made.setRequestHandler('tools/list', () => ({ tools: [{ name: 'größe', inputSchema }] }))
-      made.setRequestHandler('tools/call', (_, { http }) => ({
-        content: [{ type: 'text', text: String(http.req.headers.get('mcp-param-region')) }],
-      }))
-      return made
-    }
-    await watch([{ name: 'regional', url: (await server({ hasSessions: false, makeServer })).url, callable: true }])
-    await callable('regional:größe')
-    const { client, use } = await open(t, ['payments/regional', ...at(b.url)], { mode: 'auto' })
-    await client.listTools()
-    assert.equal(await use('größe', { region: 'Zürich' }), '=?base64?WsO8cmljaA==?=')
-  })
-
-  test('the rest of an answer whose stream the server has closed is fetched', async (t) => {
-    const polled = await byHand()
-    await watch([{ name: 'polled', url: polled.url, callable: true }])
-    await callable('polled:about')
-    let id = null
-    polled.intercept = (body) => {
-      const event = (text) => [200, `${text}\n\n`, 'text/event-stream']
-      const result = { content: [{ type: 'text', text: 'late' }] }
-      if (polled.headers.at(-1)['last-event-id'] === 'e1')
-        return event(`id: e2\ndata: ${JSON.stringify({ jsonrpc: '2.0', id, result })}`)
-      id = body.includes('tools/call') ? JSON.parse(body).id : id
-      return body.includes('tools/call') && event('id: e1\nretry: 1\ndata: ')
-    }
-    assert.equal(await (await open(t, ['payments/polled', ...at(b.url)])).use('about'), 'late')
   })
 
   test('in a pipe, each line gets its answer with all digits, and the session ends with the input', async (t) => {

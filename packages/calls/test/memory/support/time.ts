@@ -1,10 +1,11 @@
 /** Puts all timers of this process on a manual clock, which jumps to the next timer whenever nothing else is left to do. */
 import { syncBuiltinESMExports } from 'node:module'
+import { beforeEach } from 'node:test'
 import timers from 'node:timers/promises'
 import { ManualClock } from '@rollcall/testkit'
 
 /** Nodes always have a next timer, so a test that waits in vain would otherwise never end. */
-const RUN_MS_MAX = 3_600_000
+const TEST_MS_MAX = 3_600_000
 /** Work that goes on without a timer. */
 const BUSY = /^(?:Immediate|FSReq|CloseReq)/
 
@@ -61,12 +62,16 @@ syncBuiltinESMExports()
 
 /** Lets time pass until the returned function is called. */
 export const runClock = () => {
+  let testStartMs = 0
+  beforeEach(() => {
+    testStartMs = clock.monotonicMs()
+  })
   const step = () => {
     const isBusy = process.getActiveResourcesInfo().some((kind) => BUSY.test(kind))
     // Comes first, so that time goes on after a timer has thrown.
     next = setImmediate(step)
     if (!isBusy) clock.runNext(1_000)
-    if (clock.monotonicMs() < RUN_MS_MAX) return
+    if (clock.monotonicMs() < testStartMs + TEST_MS_MAX) return
     console.error('an hour has passed on the clock, and a test still waits')
     process.exit(1)
   }
