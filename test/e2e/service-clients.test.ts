@@ -1,4 +1,5 @@
 /** Services through the command and both clients, with the commands and programs of docs/credentials.md and docs/run.md. */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -9,6 +10,7 @@ import { after, test } from 'node:test'
 import { DeveloperClient, generateSeed, nobleSigner, RollcallClient } from '@rollcall/client'
 import { instanceKey, startInstance } from '@rollcall/client/node'
 import { Desk, Running } from '../../packages/cli/test/command.ts'
+import { NEWEST, TOKEN_FILES } from '../../packages/identity/test/token-files.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { installPackage } from './support/example-agent.ts'
 import { Cluster, killWithThisProcess } from './support/node-process.ts'
@@ -221,13 +223,11 @@ print(client.get(id)["inactive_reason"])`
 test('Python uses the newest token of ROLLCALL_TOKEN_FILE, however it was appended', {
   skip: withoutPython,
 }, async () => {
-  const [old, newest] = ['a', 'b'].map((letter) => `rcc_${letter.repeat(43)}.shop.${'0'.repeat(72)}`)
-  const texts = [`${old}\n${newest}\n`, old + newest, `\uFEFF${newest}\r\n`, `${old} # old\n${newest} # new`]
-  const files = texts.map((_, at) => desk.path(`token-${at}`))
-  await Promise.all(files.map((file, at) => writeFile(file, texts[at])))
+  const files = TOKEN_FILES.map((_, at) => desk.path(`token-${at}`))
+  await Promise.all(files.map((file, at) => writeFile(file, TOKEN_FILES[at])))
   const printed = await runPython(`
 from rollcall.services import _newest_token
 for file in ${JSON.stringify(files)}:
     print(_newest_token(file))`)
-  assert.equal(printed, `${newest}\n`.repeat(texts.length))
+  assert.equal(printed, `${NEWEST}\n`.repeat(TOKEN_FILES.length))
 })

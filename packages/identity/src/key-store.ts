@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { fail, ok, type Result } from '@rollcall/protocol'
 import { readTextFile } from './input-file.ts'
 import { formatKeyFile, type KeyPair, parseKeyFile } from './key-file.ts'
-import { makeUserFolder, writeUserFile } from './user-file.ts'
+import { giveToOwnerOf, makeUserFolder, writeUserFile } from './user-file.ts'
 import { writeSecretFile } from './whole-file.ts'
 
 /**
@@ -32,8 +32,9 @@ export const writeKeyFile = async (
 ): Promise<Result<undefined>> => {
   makeUserFolder(dirname(path))
   if (options.overwrite) writeUserFile(path, formatKeyFile(pair), { isSecret: true })
-  const isWritten = options.overwrite || (await writeSecretFile(path, formatKeyFile(pair)))
-  return isWritten ? ok(undefined) : fail('forbidden', `key file ${path} already exists and was not overwritten`)
+  else if (await writeSecretFile(path, formatKeyFile(pair))) giveToOwnerOf(dirname(path), path)
+  else return fail('forbidden', `key file ${path} already exists and was not overwritten`)
+  return ok(undefined)
 }
 
 const RAW_KEY_BYTES = 32

@@ -15,6 +15,10 @@ export const tokenTextOf = (path: string): string => {
   // Any kind of space separates tokens.
   const damage = damageIn(text.replace(/[^\S\n]/g, ' '))
   if (damage !== undefined) throw new Error(`${path}: ${damage}`)
-  const followsWord = (at: number): boolean => /[\w-]["']?$/.test(text.slice(Math.max(0, at - 2), at))
-  return text.replace(TOKEN, (token, at) => (followsWord(at) ? `\n${token}` : token)).replace(/(?:^|\s)#.*/g, '')
+  const isAppended = (at: number): boolean => {
+    const before = text.slice(text.lastIndexOf('\n', at) + 1, at)
+    // A comment that names a token has a space or a mark before it, as in `# old:TOKEN`.
+    return (/(?:^|\s)#/.test(before) ? /[\p{L}\d.)!?]["']?$/u : /[\w-]["']?$/).test(before)
+  }
+  return text.replace(TOKEN, (token, at) => (isAppended(at) ? `\n${token}` : token)).replace(/(?:^|\s)#.*/g, '')
 }

@@ -45,20 +45,27 @@ export const writeUserFile = (path: string, content: string | Uint8Array, option
   // It also fails for a circle of links.
   const old = statSync(path, { throwIfNoEntry: false })
   if (old?.isDirectory()) throw new Error(`${path} is a directory; expected a file`)
-  const target = old === undefined || old.isFile() ? targetOf(path) : undefined
-  if (target === undefined) writeFileSync(path, content)
-  else if (old === undefined) create(target, content, options)
-  else change(target, Buffer.from(content), old, options)
+  if (old?.isFile() === false) return writeFileSync(path, content)
+  refuseForeignLinks(resolve(path))
+  if (old === undefined) create(targetOf(path), content, options)
+  else change(targetOf(path), Buffer.from(content), old, options)
 }
 
 /** Creates a folder and its parents, for their owner alone. What root creates belongs to the owner of the folder above. */
 export const makeUserFolder = (path: string): void => {
+  refuseForeignLinks(resolve(path))
   const first = mkdirSync(resolve(path), { recursive: true, mode: OWNER_ONLY_FOLDER })
-  if (first === undefined || !isRoot()) return
-  const { uid, gid } = statSync(dirname(first))
+  if (first === undefined) return
+  for (let folder = resolve(path); folder.length >= first.length; folder = dirname(folder))
+    giveToOwnerOf(dirname(first), folder)
+}
+
+/** For what root has just created in the folder of a person. */
+export const giveToOwnerOf = (folder: string, path: string): void => {
+  if (!isRoot()) return
+  const { uid, gid } = statSync(folder)
   try {
-    for (let folder = resolve(path); folder.length >= first.length; folder = dirname(folder))
-      lchownSync(folder, uid, gid)
+    lchownSync(path, uid, gid)
   } catch (error) {
     if (!cannotReplace(error)) throw error
   }
@@ -70,15 +77,24 @@ const cannotReplace = (error: unknown): boolean => CANNOT_REPLACE.has((error as 
 
 /** Unlike `realpath`, it also follows a link to a file that does not exist yet. */
 const targetOf = (path: string): string => {
-  const link = lstatSync(path, { throwIfNoEntry: false })
-  if (!link?.isSymbolicLink()) return path
+  if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path
   const named = readlinkSync(path)
   // `resolve` would take `..` for the parent of a link to a folder, and the system takes it for that of the folder.
-  const target = targetOf(isAbsolute(named) ? named : `${realpathSync.native(dirname(path))}${sep}${named}`)
-  // Otherwise a user could make root change any file.
-  if (isRoot() && link.uid !== 0 && link.uid !== ownerOf(target).uid)
+  return targetOf(isAbsolute(named) ? named : `${realpathSync.native(dirname(path))}${sep}${named}`)
+}
+
+/** With a link anywhere in the path, a user could otherwise make root change any file. @throws Error */
+const refuseForeignLinks = (path: string): void => {
+  if (!isRoot() || path === dirname(path)) return
+  refuseForeignLinks(dirname(path))
+  const link = lstatSync(path, { throwIfNoEntry: false })
+  if (!link?.isSymbolicLink()) return
+  // It fails for a circle of links.
+  statSync(path, { throwIfNoEntry: false })
+  const target = targetOf(path)
+  if (link.uid !== 0 && link.uid !== ownerOf(target).uid)
     throw new Error(`${path} is a user's link to ${target}, which that user does not own; run this without root`)
-  return target
+  refuseForeignLinks(resolve(realpathSync.native(dirname(path)), readlinkSync(path)))
 }
 
 const ownerOf = (path: string): Stats => statSync(path, { throwIfNoEntry: false }) ?? statSync(dirname(path))
@@ -97,8 +113,8 @@ const create = (path: string, content: string | Uint8Array, { isPrivate, isSecre
 const change = (path: string, content: Buffer, old: Stats, { isSecret }: UserFileOptions): void => {
   const mode = old.mode & (isSecret && old.mode & 0o007 ? 0o700 : 0o7777)
   try {
-    // A rename would leave the other names of a hard link with the old content.
-    if (old.nlink === 1) {
+    // A rename leaves the other names of a hard link with the old content. For a key, those are its backups.
+    if (old.nlink === 1 || isSecret) {
       replaceFileSync(path, content, { mode, owner: old })
       return
     }

@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { mock, test } from 'node:test'
-import { makeUserFolder, readTextFile, writeUserFile } from '@rollcall/identity/node'
+import { makeUserFolder, readTextFile, writeKeyFile, writeUserFile } from '@rollcall/identity/node'
 import { FORMS, giveAway, identityOf, isRoot } from './path-forms.ts'
 
 const inFolder = (work: (folder: string) => void): void => {
@@ -105,9 +105,9 @@ test("a secret keeps the rights of a file's group, but never those of everybody"
       [0o644, 0o600],
     ])
       inFolder((folder) => {
-        const real = arrange(join(folder, 'file'), OLD, before)
+        arrange(join(folder, 'file'), OLD, before)
         writeUserFile(join(folder, 'file'), 'secret', { isSecret: true })
-        assert.equal(fs.statSync(real).mode & 0o777, after)
+        assert.equal(fs.statSync(join(folder, 'file')).mode & 0o777, after)
       })
 })
 
@@ -123,4 +123,23 @@ test("a folder and a circle of links are refused, and root does not follow a use
     if (isRoot) assert.throws(() => writeUserFile(at('link'), 'new'), /does not own/)
     else writeUserFile(at('link'), 'new')
     assert.equal(readTextFile(at('own')), isRoot ? OLD : 'new')
+    if (!isRoot) return
+    fs.symlinkSync('.', at('to-folder'))
+    giveAway(at('to-folder'))
+    assert.throws(() => writeUserFile(at('to-folder/own'), 'new'), /does not own/)
+    assert.throws(() => makeUserFolder(at('to-folder/more')), /does not own/)
+    assert.throws(() => makeUserFolder(at('circle/more')), /ELOOP/)
   }))
+
+test('a new key belongs to the owner of its folder, and replacing it leaves a hard link with the old one', async () => {
+  using folder = fs.mkdtempDisposableSync(join(tmpdir(), 'rollcall-file-'))
+  const { uid } = giveAway(folder.path)
+  const [key, backup] = ['key.json', 'backup.json'].map((name) => join(folder.path, name))
+  const pairOf = (byte) => ({ seed: new Uint8Array(32).fill(byte), publicKey: new Uint8Array(32).fill(byte) })
+  await writeKeyFile(key, pairOf(1))
+  assert.equal(fs.statSync(key).uid, uid)
+  const old = readTextFile(key)
+  fs.linkSync(key, backup)
+  await writeKeyFile(key, pairOf(2), { overwrite: true })
+  assert.deepEqual([readTextFile(backup), readTextFile(key) === old], [old, false])
+})

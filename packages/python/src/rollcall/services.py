@@ -224,7 +224,8 @@ class Services:
 
 def _newest_token(file: str) -> str:
     """A new token is appended to the file, perhaps to a line without an end."""
-    text = re.sub(r"rcc_[\w-]{43}(?=rcc_|[^\w-]|$)", r"\n\g<0>", Path(file).read_text(encoding="utf-8-sig"))
+    appended = r"(?<=[\w.)!?])rcc_[\w-]{43}(?=rcc_|[^\w-]|$)"
+    text = re.sub(appended, r"\n\g<0>", Path(file).read_text(encoding="utf-8-sig"))
     return ["", *re.sub(r"(?:^|\s)#.*", "", text).split()][-1]
 
 
