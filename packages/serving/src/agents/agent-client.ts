@@ -68,6 +68,14 @@ export class AgentClient {
     return this.#task((client) => client.cancelTask({ id, tenant: '', metadata: undefined }), signal)
   }
 
+  /** Asks for a task that cannot exist. Returns undefined if no answer comes. */
+  isAtWrongPath(signal: AbortSignal): Promise<boolean | undefined> {
+    return this.get(randomUUID(), signal).then(
+      () => false,
+      (error: unknown) => (error instanceof AgentError ? error.isWrongPath : undefined),
+    )
+  }
+
   async tryAddress(signal: AbortSignal): Promise<string> {
     const place = `${new URL(this.#fetcher.url).pathname} (A2A ${this.#via.version} over ${this.#via.binding})`
     await this.get(randomUUID(), signal).catch((error: unknown) => {
@@ -107,8 +115,7 @@ export class AgentClient {
       }
     } catch (error) {
       // The path comes from the card, which may have been written for a proxy.
-      if (error instanceof AgentError && !error.isOfProtocol && [404, 405].includes(response.status))
-        error.message += ` for the path ${new URL(url).pathname}`
+      if (error instanceof AgentError && error.isWrongPath) error.message += ` for the path ${new URL(url).pathname}`
       throw last ?? error
     }
     if (last !== undefined) throw last

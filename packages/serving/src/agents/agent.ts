@@ -57,47 +57,41 @@ const dataSchemaOf = (card: JsonObject): JsonObject | undefined => {
 }
 
 /**
- * Returns the URL to which messages go. A card names the address for the public, often that of a load balancer, or `localhost` inside a
+ * Returns the URL to which messages go, and another one for the case that no agent is there. A card names the address for the public, often that of a load balancer, or `localhost` inside a
  * container. A task must stay at the instance that the watcher observes, so only the path comes from the card.
  * @param listed the URL in the registry, which a proxy may map to `address`.
  */
-export const endpointOf = (
+export const endpointsOf = (
   { url }: AgentInterface,
   {
     address,
     listed,
     isTrusted,
   }: { readonly address: string; readonly listed?: string | undefined; readonly isTrusted: boolean },
-): string => {
+): readonly [url: string, other?: string] => {
   const own = new URL(address)
   const named = url !== undefined && URL.canParse(url, address) ? new URL(url, address) : undefined
   const front = listed !== undefined && URL.canParse(listed) ? new URL(listed) : undefined
   // An owner who lists the URL of the card itself may keep it on another host than the agent.
   const isApart = isTrusted && own.pathname.endsWith('.json') && (front ?? own).origin === own.origin
   if (isApart && named !== undefined && named.origin !== own.origin && !LOCAL_HOST.test(named.hostname))
-    return named.href
+    return [named.href]
   const base = baseOf(own)
   const path = named?.pathname ?? (base || '/')
   // The registry has only the beginning of an address with a part that may be a secret, such as the id of LangGraph's assistant.
   const isCut = front?.origin === own.origin && isBelow(base, baseOf(front))
   const isMapped = front?.origin === named?.origin && front !== undefined && !isCut && isBelow(path, baseOf(front))
   own.pathname = isMapped ? base + path.slice(baseOf(front).length) : path
-  // A card that names `localhost` knows of no proxy, unless that runs on the same machine.
-  const knowsNoProxy = LOCAL_HOST.test(named?.hostname ?? '') && !LOCAL_HOST.test(own.hostname)
-  if (!isMapped && named?.origin !== own.origin && !isBelow(path, base))
-    own.pathname = base + (knowsNoProxy ? path : withoutPrefix(path, base))
+  const isElsewhere = !isMapped && named?.origin !== own.origin && !isBelow(path, base)
+  if (isElsewhere) own.pathname = base + path
   // The query of the address may select the agent, or admit the watcher.
   own.search ||= named?.search ?? ''
-  return own.href
+  // A proxy can put its own prefix before the path of the agent, as in `/public/clerk/rpc` for an agent below `/clerk`.
+  const at = isElsewhere ? `${path}/`.indexOf(`${base}/`) : -1
+  return at < 0 ? [own.href] : [own.href, Object.assign(new URL(own), { pathname: path.slice(at) }).href]
 }
 
 const baseOf = ({ pathname }: URL): string => pathname.replace(/(?:\/\.well-known\/.*|\/[^/]*\.json|\/)$/, '')
-
-/** A proxy puts its own prefix before the path of the agent, as in `/public/clerk/rpc` for an agent below `/clerk`. */
-const withoutPrefix = (path: string, base: string): string => {
-  const at = `${path}/`.indexOf(`${base}/`)
-  return at < 0 ? path : path.slice(at + base.length)
-}
 
 const isBelow = (path: string, base: string): boolean => `${path}/`.startsWith(`${base}/`)
 

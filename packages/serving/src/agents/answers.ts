@@ -24,6 +24,8 @@ export class AgentError extends Error {
   readonly isUnknownTask: boolean
   /** It has a code of JSON-RPC, so it is not the page of a proxy or of a wrong path. */
   readonly isOfProtocol: boolean
+  /** No agent takes requests at this path. */
+  readonly isWrongPath: boolean
 
   constructor(error: Json, status?: number) {
     const { message, code, data, details }: JsonObject =
@@ -37,6 +39,7 @@ export class AgentError extends Error {
     ].flat()
     super(`${cutText(texts.join(': '), ERROR_CHARS_MAX)}${numbers.length > 0 ? ` (${numbers.join(', ')})` : ''}`.trim())
     this.isOfProtocol = Number(code) < 0
+    this.isWrongPath = !this.isOfProtocol && (status === 404 || status === 405)
     this.isUnknownTask = code === TASK_NOT_FOUND || (status === 404 && /task.?not.?found/i.test(JSON.stringify(error)))
   }
 }

@@ -3,8 +3,8 @@ import { randomInt } from 'node:crypto'
 import type { Tool, Trace } from '@rollcall/protocol'
 import type { Identity } from '@rollcall/upstream'
 import { Fetcher, NotSent, textIn } from '@rollcall/upstream'
-import type { ServedTarget, ServerDescription } from '../types.ts'
-import { endpointOf, instructionsOfAgent, toolsOfAgent } from './agent.ts'
+import type { Agent, ServedTarget, ServerDescription } from '../types.ts'
+import { endpointsOf, instructionsOfAgent, toolsOfAgent } from './agent.ts'
 import type { TaskInit } from './task.ts'
 import type { AgentTasks, TaskAnswer, TaskCall } from './tasks.ts'
 
@@ -13,6 +13,10 @@ interface Observed {
   description(): ServerDescription
   target(): ServedTarget
 }
+
+const TRY_MS = 10_000
+/** For each reading of a card that can mean two paths: whether the first is wrong. */
+const wrongPaths = new WeakMap<Agent, boolean | undefined>()
 
 export class CalledAgent {
   readonly #entry: Observed
@@ -64,18 +68,17 @@ export class CalledAgent {
       pod: pod?.hostname ?? '',
       connect: async () => {
         const { address = '', fields, place, headers, internalHost } = entry.target()
-        const url = endpointOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })
-        const isOwn = new URL(url).origin === new URL(address).origin
+        const [first, other] = endpointsOf(via, { address, listed: fields.entity_url, isTrusted: place === undefined })
         const { AgentClient } = await import('./agent-client.ts')
-        return new AgentClient(
-          new Fetcher(
-            url,
-            isOwn
-              ? { headers: { ...trace, ...headers }, identity: this.#identity, internalHost, pod }
-              : { headers: { ...trace } },
-          ),
-          via,
-        )
+        const clientAt = (url: string): InstanceType<typeof AgentClient> => {
+          const isOwn = new URL(url).origin === new URL(address).origin
+          const own = { headers: { ...trace, ...headers }, identity: this.#identity, internalHost, pod }
+          return new AgentClient(new Fetcher(url, isOwn ? own : { headers: { ...trace } }), via)
+        }
+        if (other === undefined) return clientAt(first)
+        const isWrong = wrongPaths.get(agent) ?? (await clientAt(first).isAtWrongPath(AbortSignal.timeout(TRY_MS)))
+        wrongPaths.set(agent, isWrong)
+        return clientAt(isWrong ? other : first)
       },
     }
   }
