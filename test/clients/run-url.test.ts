@@ -100,12 +100,13 @@ test('a web page is no MCP server, and the card at the root describes only its o
 })
 
 test('a server that comes up in the middle of a reading is not taken for a web site', async () => {
-  for (let failures = 1; failures <= 6; failures++) {
-    let left = failures
-    routes['/starting'] = (request, response) =>
-      left-- > 0 ? response.writeHead(502).end() : tides.route(request, response)
-    assert.notEqual((await detect(at('/starting'), PATIENT)).kind, 'http', `after ${failures} failures`)
-  }
+  for (const status of [502, 404])
+    for (let failures = 1; failures <= 6; failures++) {
+      let left = failures
+      routes['/starting'] = (request, response) =>
+        left-- > 0 ? response.writeHead(status).end() : tides.route(request, response)
+      assert.notEqual((await detect(at('/starting'), PATIENT)).kind, 'http', `after ${failures} times ${status}`)
+    }
 })
 
 test('a login reaches only its origin, and its private tools need consent', async () => {

@@ -309,7 +309,9 @@ test('a key goes into a header, and only to the address for which it was given',
   )
   assert.match((await sam.begin('keyed', { key: 'one\r\nX-Other: two' })).message, /invalid key/)
   assert.match((await sam.begin('keyed', { key: sam.token })).message, /token of rollcall/)
-  await sam.begin('keyed', { key: 'mistyped' })
+  server.keys.set('withdrawn', 'sam')
+  await sam.begin('keyed', { key: 'withdrawn' })
+  server.keys.delete('withdrawn')
   assert.match(await sam.call('keyed:whoami'), /^login_required: .*refused your key/)
   assert.equal((await sam.show('keyed')).state, 'refused')
   await sam.begin('keyed', { key: ' key-of-sam\n' })
@@ -325,7 +327,7 @@ test('a key goes into a header, and only to the address for which it was given',
 
 test('a local server gets the key and the values of each caller in its own process, and a revoked token ends them', async () => {
   const env = { NEEDS_KEY: '1', KEY: caller('secret'), WHO: caller('id'), NAME: caller('name'), TEAMS: caller('teams') }
-  const watcher = await watch([{ name: 'local', ...WHOAMI, args: [...WHOAMI.args, caller('id')], env, callable: true }])
+  const watcher = await watch([{ name: 'local', ...WHOAMI, env, callable: true }])
   await reaches('local', 'login_awaited')
   await listed('local')
   const tess = await stranger('--note $(reboot);ü')
@@ -342,7 +344,7 @@ test('a local server gets the key and the values of each caller in its own proce
     who: await subjectOf(tess),
     name: '$(reboot);ü',
     teams: 'support',
-    args: [caller('id')],
+    args: [],
   })
 
   await owner.begin('local', { key: 'expired-0123456789' })
@@ -353,7 +355,7 @@ test('a local server gets the key and the values of each caller in its own proce
   await eventually('the end of her key', () => !isRunning(pid) && filesOf(watcher).length === 1)
   assert.doesNotMatch(heldBy(watcher), /tess-/)
   await watcher.stop()
-  await watch([{ name: 'local', ...WHOAMI, args: [...WHOAMI.args, caller('id')], env, callable: true }], {
+  await watch([{ name: 'local', ...WHOAMI, env, callable: true }], {
     name: watcher.name,
   })
   await eventually('the reading with the expired key', async () => (await owner.show('local'))?.state === 'refused')

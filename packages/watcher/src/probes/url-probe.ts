@@ -114,8 +114,9 @@ export class UrlProbe implements Probe {
     const isRefused = (asHttp.status ?? 0) >= 400
     if (asMcp?.outcome === 'needs_login' && (isRefused || (opening?.status === 401 && asHttp.outcome === 'answers')))
       return this.#checkedLike(opening, url, asMcp)
-    // The server may have come up between the greeting and this request.
-    const again = asHttp.outcome === 'answers' && opening?.hasFailed ? await openMcp(request) : undefined
+    // The server may have come up between the greeting and this request. Until then, a proxy can answer with any status.
+    const wasAbsent = opening !== undefined && (opening.hasFailed || !this.#hadAnswer)
+    const again = asHttp.outcome === 'answers' && wasAbsent ? await openMcp(request) : undefined
     if (again?.dialect !== undefined) return this.#readMcp(request, again, known)
     if (isAlive(asHttp)) this.#check = { kind: 'http', url }
     return asHttp.outcome === 'answers' ? { ...asHttp, kind: 'http' } : asHttp
