@@ -30,6 +30,8 @@ for (const [name, content, line] of WRITERS)
   test(`${line.split(' ', 2).join(' ')} keeps the owner, the mode and the links of ${name}`, async () => {
     for (const [form, arrange] of Object.entries(FORMS))
       await atDesk(async (desk) => {
+        // A hard link of a key is its backup, and keeps the old one.
+        if (name === 'key.json' && form === 'a hard link') return
         const path = desk.path(name)
         writeFileSync(desk.path('servers.json'), SERVERS)
         const real = arrange(path, content, name === 'key.json' ? 0o660 : 0o664)

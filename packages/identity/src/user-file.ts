@@ -26,7 +26,7 @@ import { replaceFileSync } from './whole-file.ts'
 export interface UserFileOptions {
   /** Only its owner can read a new file. */
   readonly isPrivate?: boolean
-  /** Like `isPrivate`, and a file that everybody could read becomes private too. */
+  /** Like `isPrivate`, and a file that everybody could read becomes private too. Its hard links keep the old secret. */
   readonly isSecret?: boolean
 }
 
