@@ -4,15 +4,12 @@
  */
 import { connect, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
-import { putClock, putEntry, type StoreOp } from '@rollcall/core'
 import { loadNodeKey } from '@rollcall/data'
-import { type EntityRecord, entryDelta, type JsonObject, type NodeId, parseJsonObject } from '@rollcall/protocol'
+import { type EntityRecord, type JsonObject, parseJsonObject } from '@rollcall/protocol'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { PAGE_KINDS, type PageKind, type PageRequest } from './list-pages.ts'
-import { AgentTexts } from './seed/agent-texts.ts'
-import { registered } from './seed/entity.ts'
-import { beatRow } from './seed/split.ts'
+import { activeRows } from './seed/active.ts'
 import { writeStore } from './seed/stores.ts'
 
 const SETTINGS = [
@@ -24,26 +21,8 @@ const LISTS = ['/v1/discovery/prometheus', '/v1/discovery/traefik', '/v1/catalog
 const SILENT_CLIENTS = 20
 /** Requests per list. The first ones build indexes and compile the code. */
 const ROUNDS = 5
-/** Requests per kind of page. The first half compiles the code and is not measured. */
-const PAGES = 2_000
 /** Maximum time for one kind of page. */
 const PAGES_MS = 60_000
-
-/** Yields active entities. Every tenth speaks MCP and every fifth A2A. Keeps those that speak MCP in `servers`. */
-function* rows(count: number, home: NodeId, servers: EntityRecord[]): Generator<StoreOp> {
-  const texts = new AgentTexts()
-  const wallMs = Date.now()
-  for (let number = 0; number < count; number++) {
-    const fields = texts.fields(number)
-    const protocols = number % 10 === 0 ? ['mcp'] : number % 5 === 1 ? ['a2a'] : []
-    // Lists show the newest entities first. Equal times would make the order a matter of ids, which takes much longer.
-    const record = registered(number, wallMs - count + number, { ...fields, capability_summary: { protocols } })
-    if (protocols.includes('mcp') && servers.length < PAGES) servers.push(record)
-    yield putEntry(entryDelta(record))
-    yield beatRow(record, { number, wallMs, home })
-  }
-  yield putClock(wallMs)
-}
 
 const measureList = async (node: BenchNode, path: string): Promise<readonly Figure[]> => {
   const times: number[] = []
@@ -136,7 +115,7 @@ const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => 
     say(`signing registrations and heartbeats of ${count} entities`)
     const { nodeId: home } = await loadNodeKey(node.dataDir)
     const servers: EntityRecord[] = []
-    await writeStore(node.dataDir, rows(count, home, servers))
+    await writeStore(node.dataDir, activeRows(count, home, servers))
     say('starting the node')
     await node.start({ join: [] })
     const { active } = await node.state()

@@ -9,6 +9,7 @@
  * Machines differ and are noisy, so each benchmark also measures a baseline in the same run and reports the ratio. The load
  * generator is a separate process that shares the cores with the node. Missed goals do not fail the run.
  */
+
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseOptions } from '../../scripts/options.ts'
 import { against } from './against.ts'
@@ -39,6 +40,7 @@ import { rivals } from './rivals.ts'
 import { scale } from './scale.ts'
 import { search } from './search.ts'
 import { soak } from './soak.ts'
+import { sweep } from './sweep.ts'
 import { syncDiff } from './sync-diff.ts'
 import { syncEqual } from './sync-equal.ts'
 import { tokens } from './tokens.ts'
@@ -54,6 +56,7 @@ const BENCHES: readonly Bench[] = [
   against,
   instructions,
   growth,
+  sweep,
   scale,
   search,
   links,

@@ -7,7 +7,7 @@ import { cutText, fail, ok } from '@rollcall/protocol'
 import type { Route } from '../route.ts'
 import { contentPolicy, pageRoute, typeOf, withRelativePaths } from './asset.ts'
 
-const VIEWS = [
+export const VIEWS: readonly string[] = [
   '/',
   '/services',
   '/services/:id',
