@@ -161,7 +161,7 @@ test('R17: clients of both generations hear of a new server and of a disable, al
   assert.equal(disabled.code, 0, disabled.stderr)
   await allHave(2)
   assert.equal((await plainClient(urlOf(), support).send(undefined, {}, 'GET')).status, 405)
-  assert.equal((await editorOf()).client.getServerCapabilities().tools.listChanged, false)
+  assert.equal((await editorOf()).client.getServerCapabilities().tools.listChanged, undefined)
 })
 
 test('R17: a change between two streams of a client is told at the start of the second', async () => {
