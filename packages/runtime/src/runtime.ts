@@ -300,6 +300,7 @@ class NodeRuntime implements Runtime {
       this.#loop.submit({ type: 'tick' })
       // Searches come first. The history counts the time until it has caught up as unknown.
       if (projection.isBuilt) this.#uptime.tick()
+      if (projection.isBuilt) this.#catalog.prepareList()
       this.#catalog.tick()
       this.#moveIfLeftBehind()
     })

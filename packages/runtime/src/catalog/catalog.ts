@@ -230,6 +230,10 @@ export class ServiceCatalog implements Catalog {
     this.#ranking.touch(this.#init.state.services.get(id))
   }
 
+  prepareList(): void {
+    if (!this.#init.state.isEdge()) this.#ranking.prepare()
+  }
+
   tick(): void {
     this.#announce(this.#changes.due())
   }

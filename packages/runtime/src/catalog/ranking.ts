@@ -1,6 +1,6 @@
 /**
  * All services by their health and name, so that a page of the list reads only its own rows. It is built at the first request, and
- * catches up with the changes at each later one.
+ * catches up with the changes at each later one. A large registry does both ahead of time, while little changes.
  */
 import {
   type CatalogPage,
@@ -20,11 +20,15 @@ const RANKS = [...SERVICE_STATES, 'idle'] as const
 type Rank = (typeof RANKS)[number]
 type Ranks = Readonly<Record<Rank, Ordered<Claimant>>>
 
-/** Changes that wait for a request. Beyond them the ranking is dropped, because nobody seems to read it. */
+/** Changes that wait for a request. Beyond them the ranking is dropped, because building it again is about as fast. */
 const CHANGED_MAX = 50_000
 /** A stopped service becomes idle without any event. */
 const REVIEW_MS = 600_000
 const FILTERED_AT_ONCE = 10_000
+/** Ranking this many takes about half a second. */
+const LARGE_ENTITIES = 20_000
+/** Changes that a request may have to wait for, and that one tick may bring in a registry that is calm. */
+const FEW_CHANGES = 500
 
 const keyOf = (head: Claimant): string => impliedKeyOf(head) + (head.kind === 'service' ? '' : '\n')
 
@@ -36,6 +40,9 @@ export class Ranking {
   #ranks: Ranks | undefined
   #queue: Promise<unknown> = Promise.resolve()
   #reviewedMs = 0
+  /** At the last tick. It moves with each burst of registrations or transitions. */
+  #activity = 0
+  #isPreparing = false
 
   constructor(state: RegistryState, clock: Clock, healthOf: (head: Claimant) => ServiceHealth) {
     this.#state = state
@@ -55,10 +62,26 @@ export class Ranking {
     this.#changed.clear()
   }
 
-  async page(query: CatalogQuery): Promise<Omit<CatalogPage, 'services'> & { readonly heads: readonly Claimant[] }> {
+  /** Does the work that the next request would otherwise wait for. */
+  prepare(): void {
+    const [{ size }, before] = [this.#state.entities, this.#activity]
+    this.#activity = size + this.#changed.size
+    const isDue = size >= LARGE_ENTITIES && (this.#ranks === undefined || this.#changed.size > FEW_CHANGES)
+    if (!isDue || this.#isPreparing || Math.abs(this.#activity - before) > FEW_CHANGES) return
+    this.#isPreparing = true
+    void this.#current().finally(() => {
+      this.#isPreparing = false
+    })
+  }
+
+  #current(): Promise<Ranks> {
     const current = this.#queue.then(() => this.#catchUp())
     this.#queue = Promise.allSettled([current])
-    const ranks = await current
+    return current
+  }
+
+  async page(query: CatalogQuery): Promise<Omit<CatalogPage, 'services'> & { readonly heads: readonly Claimant[] }> {
+    const ranks = await this.#current()
     const { order, state, isIdle, accepts, offset, limit } = query
     const counts = Object.fromEntries(RANKS.map((rank) => [rank, ranks[rank].size])) as CatalogPage['counts']
     const isWanted = (rank: Rank): boolean =>

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { Ranking } from '../src/catalog/ranking.ts'
+
+const clock = { monotonicMs: () => 0, schedule: (_, work) => queueMicrotask(work) }
+
+const registryOf = (size) => {
+  const heads = Array.from({ length: 1_000 }, (_, at) => ({ kind: 'service', id: `${at}`, name: `service-${at}` }))
+  const services = { all: () => heads, get: (id) => heads[id], implied: { all: () => [] } }
+  const state = { entities: { size }, services }
+  let readings = 0
+  const ranking = new Ranking(state, clock, () => ({ is: ++readings && 'healthy', isIdle: false }))
+  /** Returns how many services the work has read. */
+  const readBy = async (work) => {
+    const before = readings
+    await work()
+    await nextTurn()
+    return readings - before
+  }
+  const page = () => readBy(() => ranking.page({ order: 'worst', offset: 0, limit: 50 }))
+  return { heads, ranking, page, tick: () => readBy(() => ranking.prepare()) }
+}
+
+test('a large registry ranks its services ahead of a request, but not during a burst of changes', async () => {
+  const { heads, ranking, page, tick } = registryOf(20_000)
+  assert.deepEqual([await tick(), await tick(), await page()], [0, 1_000, 0])
+  for (const head of heads) ranking.touch(head)
+  assert.deepEqual([await tick(), await tick(), await page()], [0, 1_000, 0])
+})
+
+test('a small one waits for the request', async () => {
+  const { page, tick } = registryOf(1_000)
+  assert.deepEqual([await tick(), await tick(), await page()], [0, 0, 1_000])
+})
