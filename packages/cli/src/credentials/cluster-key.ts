@@ -45,7 +45,7 @@ export const invitationsOfKey = (
   context: Context,
   options: DataOptions,
 ): Promise<{ readonly folder: string; readonly listed: readonly ListedInvitation[] }> =>
-  withClusterKey(context, options, async (config, { clusterKeyFile, listedInvitations }) => {
+  withKeyConfig(context, options, async (config, { clusterKeyFile, listedInvitations }) => {
     const folder = dirname(clusterKeyFile(config).path)
     return { folder, listed: listedInvitations(folder) }
   })

@@ -1,10 +1,11 @@
-/** The cluster key for a command. Those that only sign with it load this file, and not the node. */
+/** The cluster key for a command. Those that only sign with it, or list its invitations, load this file, and not the node. */
 import { join } from 'node:path'
 import { MEMBERSHIP_FILE } from '@rollcall/data/files'
 import type { Config } from '../config/index.ts'
 import { type ClusterKey, ClusterKeyError, clusterKeyFile, readClusterKey } from './cluster-key.ts'
 import { isAmong, readMembershipFile } from './saved-membership.ts'
 
+export { listedInvitations } from './invitation-list.ts'
 export { ClusterKeyError, clusterKeyFile }
 
 /** Reads the cluster key of this machine. @throws ClusterKeyError if it is missing, or if its node knows that it was replaced. */
