@@ -6,21 +6,22 @@ import {
 } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import { type CallFailure, ERRORS } from '@rollcall/protocol'
+import { ShortLivedMap } from '@rollcall/utils'
 import { encodeFailure, HEADER } from './headers.ts'
-import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
+import { adopt, bind, RESET, SESSION_OPTIONS } from './session.ts'
 
 export type OnRequest = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void
 
 /** The end of a session that answers requests. */
 export class Receiver {
   readonly #session: ServerHttp2Session
-  readonly #streams = new Map<number | undefined, ServerHttp2Stream>()
+  readonly #streams = new ShortLivedMap<number | undefined, ServerHttp2Stream>()
 
   constructor(transport: Duplex, onRequest: OnRequest) {
     this.#session = performServerHandshake(transport, SESSION_OPTIONS)
     bind(this.#session, transport)
     this.#session.on('stream', (stream, headers) => {
-      stream.on('error', ignoreError)
+      adopt(stream)
       const canceled = headers[HEADER.cancel]
       if (canceled !== undefined) {
         const running = this.#streams.get(Number(canceled))

@@ -1,7 +1,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import { HEADER } from './headers.ts'
-import { bind, ignoreError, RESET, SESSION_OPTIONS } from './session.ts'
+import { adopt, bind, RESET, SESSION_OPTIONS } from './session.ts'
 
 /** Time for the receiver to reset a canceled stream. */
 const CANCEL_MS = 30_000
@@ -37,7 +37,7 @@ export class Sender implements RequestSender {
     // The ids of streams run out. The owner of the session then opens a new one.
     if (this.#streams++ >= STREAMS_MAX) this.destroy()
     if (this.#session.closed || this.#session.destroyed) return undefined
-    return this.#session.request(headers, { endStream: !hasBody }).on('error', ignoreError)
+    return adopt(this.#session.request(headers, { endStream: !hasBody }))
   }
 
   /**

@@ -31,6 +31,13 @@ export const RESET: Error = new Error('the stream was reset')
 /** Listener for errors that the `close` event after them deals with. */
 export const ignoreError = (): void => undefined
 
+/**
+ * Prepares a new stream: its errors are left to `close`, and its listeners are removed after that event. Node.js has the streams of
+ * a session in a `Map`, which would keep each call in memory through them until the next full garbage collection (decision 014).
+ */
+export const adopt = <Stream extends Duplex>(stream: Stream): Stream =>
+  stream.on('error', ignoreError).once('close', () => stream.removeAllListeners().on('error', ignoreError))
+
 /** Ends session and transport together. A session that ends without an error would end its streams as if complete. */
 export const bind = (session: Http2Session, transport: Duplex): void => {
   session.on('error', ignoreError)

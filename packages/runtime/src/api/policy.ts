@@ -1,4 +1,5 @@
 /** Tells the rest of the node what it must enforce, and whether it can be sure of that (P7, P9). */
+
 import {
   type Clock,
   type ClusterPolicy,
@@ -9,6 +10,7 @@ import {
   type PolicyCertainty,
   type RegistryState,
 } from '@rollcall/core'
+import { ShortLivedMap } from '@rollcall/utils'
 import { CONNECT_MS } from '../replication/catch-up.ts'
 import { askOwnSettings } from '../replication/own-settings.ts'
 import type { RuntimeSettings } from '../settings.ts'
@@ -24,7 +26,8 @@ export interface PolicyServiceInit {
 
 export class PolicyService implements ClusterPolicy {
   readonly #init: PolicyServiceInit
-  readonly #listeners = new Set<() => void>()
+  /** Each relayed call has one. */
+  readonly #listeners = new ShortLivedMap<symbol, () => void>()
   readonly #startedMs: number
   #notified: EffectivePolicy
   /** A peer reports a policy, and this node has none. That also happens to a node that has become ready alone. */
@@ -53,8 +56,9 @@ export class PolicyService implements ClusterPolicy {
   }
 
   subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener)
-    return () => void this.#listeners.delete(listener)
+    const key = Symbol()
+    this.#listeners.set(key, listener)
+    return () => this.#listeners.delete(key)
   }
 
   /** Call it after each step, before any stream gets the events of that step. */
@@ -67,7 +71,7 @@ export class PolicyService implements ClusterPolicy {
     if (this.#notified === this.current && isBehind === this.#isBehind) return
     this.#isBehind = isBehind
     this.#notified = this.current
-    for (const listener of [...this.#listeners]) listener()
+    for (const listener of [...this.#listeners.values()]) listener()
   }
 
   async ofNodes(): ReturnType<ClusterPolicy['ofNodes']> {

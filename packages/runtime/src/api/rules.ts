@@ -25,6 +25,7 @@ import {
   setRule,
   signRule,
 } from '@rollcall/protocol'
+import { ShortLivedMap } from '@rollcall/utils'
 import type { Loop } from '../engine/loop.ts'
 import { confirmationOf } from '../replication/confirmations.ts'
 import type { RuleSync } from '../replication/rule-sync.ts'
@@ -52,7 +53,8 @@ export class RuleService implements RuleBook {
   readonly of: RuleBook['of']
   readonly all: RuleBook['all']
   readonly #init: RuleServiceInit
-  readonly #listeners = new Set<() => void>()
+  /** Each relayed call has one. */
+  readonly #listeners = new ShortLivedMap<symbol, () => void>()
   #notified: number
   /** Two changes at one node must see each other. */
   #last: Promise<unknown> = Promise.resolve()
@@ -81,15 +83,16 @@ export class RuleService implements RuleBook {
   }
 
   subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener)
-    return () => void this.#listeners.delete(listener)
+    const key = Symbol()
+    this.#listeners.set(key, listener)
+    return () => this.#listeners.delete(key)
   }
 
   /** Call it after each step. */
   observe(): void {
     if (this.#notified === this.version) return
     this.#notified = this.version
-    for (const listener of this.#listeners) listener()
+    for (const listener of this.#listeners.values()) listener()
   }
 
   async change(plan: () => Result<RulePlan>, context: RequestContext): Promise<Result<RuleOutcome>> {
