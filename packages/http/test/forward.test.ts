@@ -250,3 +250,32 @@ test('R10: a call goes to another node only after the refusal of a node, and not
   assert.deepEqual(await call(ofNode('overloaded', 503)), [undefined, 2])
   assert.deepEqual(await call(ofNode('its own', 502)), ['its own', 1])
 })
+
+/** Calls until a call has taken the connection of the one before. On a busy machine, that can have been idle for too long. */
+const callUntilReused = async (url, received) => {
+  for (let calls = 0; calls < 20; calls++) {
+    const body = await (await postJson(`${url}/v1/calls`, { id: 'a:b' })).json()
+    if (received.at(-1).socket === received.at(-2)?.socket) return body
+  }
+  assert.fail('each call had a connection of its own')
+}
+
+test('R10: calls share a connection, and one that breaks on it may have run and is not sent again', async (t) => {
+  const used = new Set()
+  const { url, received } = await startEdge(t, (request, response) => {
+    if (used.has(request.socket)) return reset(request, response)
+    used.add(request.socket)
+    answer('{}')(request, response)
+  })
+  const { error, ran } = await callUntilReused(url, received)
+  assert.deepEqual([error, ran], ['call_interrupted', 'maybe'])
+})
+
+test('R10: a call goes to another node if the first one has closed the shared connection', async (t) => {
+  const { url, nodes, received } = await startEdge(t)
+  await callUntilReused(url, received)
+  const calls = received.length
+  await nodes.find(({ asked }) => asked.length > 0).stop()
+  assert.equal((await postJson(`${url}/v1/calls`, { id: 'a:b' })).status, 200)
+  assert.equal(received.length, calls + 1)
+})

@@ -89,7 +89,7 @@ export class LinkClient {
     }
     const request = { url: this.#url + path, method: body ? 'POST' : 'GET', body: body && JSON.stringify(body) }
     try {
-      return await read(await send({ ...request, headers, pool: this.#pool, signal }), bytesMax)
+      return await read(await send({ ...request, headers, pool: this.#pool, isRepeatable: true, signal }), bytesMax)
     } catch (error) {
       if (!(error instanceof OutboundError)) throw error
       return failed(`it is unreachable: ${error.code}${error.via}`)

@@ -25,6 +25,8 @@ export interface Outgoing extends Omit<Way, 'proxy'> {
   readonly proxyVariables?: ProxyVariables
   /** Not used by a request with a rule, a resolver or authorities, whose connection would not suit the others. */
   readonly pool?: ConnectionPool | undefined
+  /** True if the request may run twice. It is then sent again after a reset, since a server can close an idle connection at any time. */
+  readonly isRepeatable?: boolean
 }
 
 export interface Answer {
@@ -36,7 +38,13 @@ export interface Answer {
   readonly via: string
 }
 
-/** Keeps connections open between requests that may be sent twice. A server can close an idle one at any time. */
+/**
+ * A request that cannot be repeated takes only a connection that has had an answer within this time. Servers, proxies and firewalls
+ * drop connections that are idle for longer, and if one breaks under a request, nobody knows whether that request has run.
+ */
+const RECENTLY_USED = { keepAliveTimeout: 1_000, keepAliveMaxTimeout: 1_000 }
+
+/** Keeps connections open between requests. */
 export class ConnectionPool {
   readonly #agents = new Map<string, Undici.Agent>()
   #isClosed = false
@@ -62,28 +70,31 @@ export const send = async (outgoing: Outgoing): Promise<Answer> => {
     return await attempt(undici, outgoing)
   } catch (error) {
     const isStale = error instanceof OutboundError && error.mayHaveArrived && error.code === 'ECONNRESET'
-    if (isStale && outgoing.pool !== undefined) return attempt(undici, { ...outgoing, pool: undefined })
+    if (isStale && outgoing.isRepeatable) return attempt(undici, { ...outgoing, pool: undefined })
     throw error
   }
 }
 
 const attempt = async (undici: typeof Undici, outgoing: Outgoing): Promise<Answer> => {
-  const { method = 'GET', body, signal, idleMs = 0, proxyVariables = process.env } = outgoing
+  const { method = 'GET', body, signal, idleMs = 0, isRepeatable = false, proxyVariables = process.env } = outgoing
   const { isAllowed, resolve, ca } = outgoing
   const pool = (isAllowed ?? resolve ?? ca) === undefined ? outgoing.pool : undefined
   let way: Way = {}
-  let own: Undici.Dispatcher | undefined
+  let agent: Undici.Dispatcher | undefined
+  const closeOwn = (): void => void (pool === undefined && agent?.destroy())
   try {
     signal.throwIfAborted()
     const url = new URL(outgoing.url)
     way = { isAllowed, resolve, ca, proxy: chooseProxy(url.href, proxyVariables) }
     const handler = isHandedOver(url, way) ? way.proxy : undefined
     const origin = handler?.origin ?? url.origin
-    const options = () => ({ connect: connectorOf(undici, way, handler !== undefined) })
-    const agent =
-      pool?.agentOf(`${url.protocol} ${way.proxy?.origin}`, () => new undici.Agent(options())) ??
+    const options = () => ({
+      connect: connectorOf(undici, way, handler !== undefined),
+      ...(!isRepeatable && RECENTLY_USED),
+    })
+    agent =
+      pool?.agentOf(`${url.protocol} ${way.proxy?.origin} ${isRepeatable}`, () => new undici.Agent(options())) ??
       new undici.Client(origin, options())
-    own = pool === undefined ? agent : undefined
     const path = outgoing.path ?? url.pathname + url.search
     const answered = agent.request({
       origin,
@@ -103,11 +114,11 @@ const attempt = async (undici: typeof Undici, outgoing: Outgoing): Promise<Answe
     })
     const answer = await untilAborted(answered, signal)
     // undici reports the end of an unread body as an error. A reader still gets its errors.
-    answer.body.on('error', () => undefined).once('close', () => void own?.destroy())
+    answer.body.on('error', () => undefined).once('close', closeOwn)
     return { status: answer.statusCode, headers: answer.headers, body: answer.body, via: viaOf(handler) }
   } catch (error) {
-    const mayHaveArrived = own !== undefined || pool !== undefined
-    void own?.destroy()
+    const mayHaveArrived = agent !== undefined
+    closeOwn()
     throw error instanceof OutboundError ? error : new OutboundError(error, { mayHaveArrived, proxy: way.proxy })
   }
 }

@@ -71,16 +71,28 @@ test('the rule holds for a request that names a pool', async (t) => {
   await assert.rejects(send({ ...direct, url, pool, isAllowed: () => false }), { code: 'PRIVATE_ADDRESS' })
 })
 
-test('only a request of a pool is sent again after a reset, and an error tells if it may have arrived', async (t) => {
+test('only a repeatable request is sent again after a reset, and an error tells if it may have arrived', async (t) => {
   let requests = 0
   const { url, server } = await listen(t, (_, response) => (++requests % 2 === 1 ? response.destroy() : response.end()))
   const pool = new ConnectionPool()
   t.after(() => pool.close())
-  assert.equal((await send({ ...direct, url, pool })).status, 200)
-  await assert.rejects(send({ ...direct, url }), { code: 'ECONNRESET', mayHaveArrived: true })
+  assert.equal((await send({ ...direct, url, pool, isRepeatable: true })).status, 200)
+  await assert.rejects(send({ ...direct, url, pool }), { code: 'ECONNRESET', mayHaveArrived: true })
   assert.equal(requests, 3)
   server.close().closeAllConnections()
-  await assert.rejects(send({ ...direct, url }), { code: 'ECONNREFUSED', mayHaveArrived: false })
+  await assert.rejects(send({ ...direct, url, pool }), { code: 'ECONNREFUSED', mayHaveArrived: false })
+})
+
+test('a pool soon closes the connection of a request that cannot be repeated, and lends it no older one', async (t) => {
+  const sockets = []
+  const { url, server } = await listen(t, ({ socket }, response) => sockets.push(socket) && response.end())
+  server.keepAliveTimeout = 600_000
+  const pool = new ConnectionPool()
+  t.after(() => pool.close())
+  await text((await send({ ...direct, url, pool, isRepeatable: true })).body)
+  await text((await send({ ...direct, url, pool })).body)
+  if (!sockets[1].destroyed) await once(sockets[1], 'close', { signal: AbortSignal.timeout(15_000) })
+  assert.equal(sockets[0].destroyed, false)
 })
 
 test('an abort ends a request that is still connecting', async () => {

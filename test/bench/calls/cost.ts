@@ -35,9 +35,9 @@ const startServer = async () => {
 }
 
 /** Returns a function for each row, which measures it. */
-const prepare = async ({ watch, cluster, urls: [node], env }, server) => {
+const prepare = async ({ watch, cluster, command, urls: [node], env }, server) => {
   const pids = [cluster.nodes[0].pid, watch('shop', [{ name: 'shop', url: server.url }]).pid]
-  const micros = () => cpuMicrosOf(pids[0]) + cpuMicrosOf(pids[1])
+  const edge = await cluster.add({ program: command, settings: ['node.mode=edge'] })
   const measures = []
   for (const kind of Object.keys(RESULTS)) {
     const [values, count] = [{ kind }, kind.includes('MB') ? 4 : 300]
@@ -48,7 +48,10 @@ const prepare = async ({ watch, cluster, urls: [node], env }, server) => {
       },
       'own address': { url: `${node}/mcp/bench/shop`, params: { name: 'about', arguments: values } },
     }
+    if (!kind.includes('MB')) ways['edge node'] = { ...ways.call_tool, url: `${edge.url}/mcp` }
     for (const [way, to] of Object.entries(ways)) {
+      const busy = way === 'edge node' ? [...pids, edge.pid] : pids
+      const micros = () => busy.reduce((sum, pid) => sum + cpuMicrosOf(pid), 0)
       const { value: call } = await until(60_000, way, () => leanCaller({ ...to, token: env.ROLLCALL_TOKEN }))
       measures.push(async () => {
         const before = micros()

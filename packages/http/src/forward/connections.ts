@@ -38,11 +38,7 @@ export class Connections {
   readonly #pool = new ConnectionPool()
 
   /** Sends a request to the node at `url`. Never rejects because of that node. */
-  async send(
-    url: string,
-    { path, isRepeatable, isCall, ...forwarded }: ForwardedRequest,
-    signal: AbortSignal,
-  ): Promise<Outcome> {
+  async send(url: string, { path, isCall, ...forwarded }: ForwardedRequest, signal: AbortSignal): Promise<Outcome> {
     // Members choose their URLs.
     if (!URL.canParse(url)) return { kind: 'failed', mayHaveRun: false, error: new Error(`invalid URL: ${url}`) }
     const { origin, pathname } = new URL(url)
@@ -51,8 +47,7 @@ export class Connections {
         ...forwarded,
         url: origin,
         path: pathname.replace(/\/$/, '') + path,
-        // If a kept connection breaks, nobody knows whether the request has run, and no other node could be asked.
-        pool: isRepeatable ? this.#pool : undefined,
+        pool: this.#pool,
         // Members reach each other directly, as the mesh does.
         proxyVariables: {},
         signal,
