@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import { test } from 'node:test'
 import { parseUpgradeRoute } from '../src/sockets/upgrade-route.ts'
 import { addEntity, startGateway } from './support/harness.ts'
@@ -115,6 +117,27 @@ test('socket upgrades count toward the read limit', async (t) => {
   const statuses = []
   for (let i = 0; i < 4; i++) statuses.push((await rejectedUpgrade(path)).status)
   assert.deepEqual(statuses, [404, 404, 429, 429])
+})
+
+test('a request does not wait for a crowd of upgrades that have arrived before it', async (t) => {
+  const { port } = await startGateway(t, { 'limits.sockets_per_address': 0, 'limits.reads_per_address_per_minute': 0 })
+  const sockets = Array.from({ length: 300 }, () => connect(port, '127.0.0.1').on('error', () => undefined))
+  const answerTo = (socket, request) => {
+    socket.write(request)
+    return within('an answer', once(socket, 'data'), 30_000).then(String)
+  }
+  try {
+    // The node has accepted all connections after this, so it reads their next requests together.
+    await Promise.all(sockets.map((socket) => answerTo(socket, 'HEAD /health HTTP/1.1\r\nHost: localhost\r\n\r\n')))
+    const [reader, ...crowd] = sockets
+    const handshake = upgrade(`${KEY}Sec-WebSocket-Version: 13\r\n`)
+    const upgrades = crowd.map((socket) => answerTo(socket, handshake))
+    const read = answerTo(reader, 'GET /v1/entities HTTP/1.1\r\nHost: localhost\r\n\r\n')
+    assert.match(await Promise.race([read, Promise.all(upgrades).then(() => 'all upgrades')]), /^HTTP\/1.1 200 /)
+    for (const answer of await Promise.all(upgrades)) assert.match(answer, /^HTTP\/1.1 101 /)
+  } finally {
+    for (const socket of sockets) socket.destroy()
+  }
 })
 
 test('upgrade URLs select the socket type', () => {

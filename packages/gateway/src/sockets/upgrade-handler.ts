@@ -2,7 +2,7 @@
  * Accepts WebSocket upgrades. Rejections are sent over HTTP before the upgrade in the common error format, so that
  * clients see a 404 instead of a broken socket.
  *
- * Order of checks: stopping → rate limit → path → access → entity, setting or readiness → sockets per address → handshake.
+ * Order of checks: stopping → rate limit → turn → path → access → entity, setting or readiness → sockets per address → handshake.
  */
 
 import type { IncomingMessage, Server } from 'node:http'
@@ -41,8 +41,16 @@ import { ZyndSocket } from './zynd-socket.ts'
 
 /** Time limit for the client's close frame, milliseconds. */
 const CLOSE_TIMEOUT_MS = 5_000
+/**
+ * All upgrades wait in one line of the request queue. When a node dies, thousands of its instances arrive here at once, and with a
+ * line for each address, any other request would wait for all of them.
+ */
+const UPGRADES = 'upgrades'
 
-interface UpgradeContext extends GatewayContext, Pick<Transport, 'unread'>, Pick<SocketContext, 'table' | 'sweeper'> {
+interface UpgradeContext
+  extends GatewayContext,
+    Pick<Transport, 'unread' | 'queue'>,
+    Pick<SocketContext, 'table' | 'sweeper'> {
   readonly routes: readonly RouteRules[]
   readonly feeds: EventFeeds
 }
@@ -129,6 +137,7 @@ export class UpgradeHandler {
     if (this.#context.isStopping()) return fail('node_not_ready', 'the node is stopping')
     const waitSeconds = limits.reads.take(limitKeyOf(caller.address))
     if (waitSeconds > 0) return this.#countRejected(rateLimited('too many requests from your address', waitSeconds))
+    await new Promise<void>((resolve) => this.#context.queue.enter(UPGRADES, resolve))
     const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
     if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
     const principal = await authenticator.principalOf(request)
