@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Ranking } from '../src/catalog/ranking.ts'
 
 const clock = { monotonicMs: () => 0, schedule: (_, work) => queueMicrotask(work) }
@@ -15,7 +14,8 @@ const registryOf = (size) => {
   const readBy = async (work) => {
     const before = readings
     await work()
-    await nextTurn()
+    // The clock yields by microtasks, so all work is done at the next turn.
+    await new Promise(setImmediate)
     return readings - before
   }
   const page = () => readBy(() => ranking.page({ order: 'worst', offset: 0, limit: 50 }))

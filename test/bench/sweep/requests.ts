@@ -33,7 +33,7 @@ export const timeTools = async (stage, meter, note) => {
     const list = async () => {
       const client = await connect(path)
       await client.listTools()
-      await client.transport.terminateSession().catch(() => undefined)
+      await client.transport.terminateSession()
       await client.close()
     }
     note(`${path}: greeting and list`, await meter.during(list))
