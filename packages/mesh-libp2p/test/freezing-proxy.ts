@@ -13,7 +13,11 @@ export class FreezingProxy {
   private constructor(targetPort: number) {
     this.#server = createServer({ allowHalfOpen: true }, (client) => {
       const target = connect({ port: targetPort, host: '127.0.0.1', allowHalfOpen: true })
-      for (const socket of [client, target]) socket.on('error', () => socket.destroy())
+      // `pipe` passes on the end of a connection, but not its reset.
+      const reset = (): void => {
+        if (this.#live.includes(client)) for (const socket of [client, target]) socket.destroy()
+      }
+      for (const socket of [client, target]) socket.on('error', reset)
       client.pipe(target)
       target.pipe(client)
       this.#live.push(client, target)
