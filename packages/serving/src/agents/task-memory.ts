@@ -16,8 +16,6 @@ interface Holder {
 const sizeOf = (outcome: Outcome): number => 1_024 + JSON.stringify(outcome).length
 
 export class TaskMemory {
-  /** By A2A, a plain message ends a stream. This is what the agent has done instead, if anything. Once it has sent more, that stays. */
-  afterMessage: 'silence' | 'more' | undefined
   /** Most outcomes are fetched at once. They are kept apart, so that they push out none that nobody has fetched yet. */
   readonly unseen: LruMap<Holder, Outcome> = new LruMap(UNSEEN_CHARS_MAX, { sizeOf })
   readonly seen: LruMap<Holder, Outcome> = new LruMap(SEEN_CHARS_MAX, { sizeOf })

@@ -75,8 +75,6 @@ const REQUEST_MS_MAX = 3_600_000
 const NAMING_MS = 2_000
 /** Silence after which a stream is checked, because it can hang, or stay open after the answer. */
 const QUIET_MS = 10_000
-/** The same after the one message of an agent that is known to leave its stream open. */
-const AFTER_MESSAGE_MS = 100
 const BUSY = notRun(
   'validation_failed',
   'the task is still running, so the message was not sent; wait for it, or cancel it',
@@ -371,7 +369,6 @@ export class AgentTask {
 
   #take(update: Update): void {
     const turn = this.#turn
-    if (turn.isOneMessage) this.#memory.afterMessage = 'more'
     const report = turn.take(update)
     for (const waiter of this.#waiters) waiter.hasHeard = true
     this.#heardMs = performance.now()
@@ -430,10 +427,7 @@ export class AgentTask {
 
   /** Closes a stream that stays silent although the agent has finished, or is gone. */
   async #checkStream(signal: AbortSignal): Promise<void> {
-    const quietMs = performance.now() - this.#heardMs
-    if (this.#turn.isOneMessage && this.#memory.afterMessage === 'silence' && quietMs >= AFTER_MESSAGE_MS)
-      return this.#end({ ...this.#turn.complete(), caution: LEFT_OPEN }, true)
-    if (quietMs < QUIET_MS) return
+    if (performance.now() - this.#heardMs < QUIET_MS) return
     const [turn, checkedMs] = [this.#turn, performance.now()]
     this.#heardMs = checkedMs
     const [read] = await Promise.allSettled([this.isNamed ? this.#read(signal) : undefined])
@@ -441,7 +435,6 @@ export class AgentTask {
     // The last events may be on their way.
     await pause(systemClock, POLL_MS.max, signal)
     if (signal.aborted || this.#heardMs !== checkedMs) return
-    if (turn.isOneMessage) this.#memory.afterMessage ??= 'silence'
     const isNews = status !== undefined && !turn.isStale(status)
     if (!isNews && turn.endsWithMessage) this.#end({ ...turn.complete(), caution: LEFT_OPEN }, true)
     else if ((isNews && status.state !== 'working') || ('reason' in read && read.reason instanceof Unreachable))
