@@ -1,12 +1,12 @@
 /**
- * Runs the work of `rivals` on a release and on the checkout in turns, each as the bundle that users install. Each round has new processes
- * and gives one ratio, and their range shows the noise.
+ * Runs the work of `rivals` on a release and on the checkout in turns, each as the bundle that users install, and with a token.
+ * Each round has new processes and gives one ratio, and their range shows the noise.
  */
 
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { withBothBundles } from './bundles.ts'
 import { compared } from './ratios.ts'
-import { rollcallAt } from './rivals/programs.ts'
+import { closedRollcallAt } from './rivals/programs.ts'
 import { measureInTurns } from './rivals/turns.ts'
 
 /** With equal programs, all rounds favor the same one in a sixteenth of the rows. */
@@ -21,10 +21,7 @@ const run = (options: BenchOptions): Promise<readonly Figure[]> => {
       // Neither always starts first.
       const commands = round % 2 === 0 ? [released, checkout] : [checkout, released]
       say(`round ${round + 1}: ${commands.map((one) => (one === released ? version : 'checkout')).join(', then ')}`)
-      const rows = await measureInTurns(
-        commands.map((command) => rollcallAt(process.execPath, command)),
-        options,
-      )
+      const rows = await measureInTurns(commands.map(closedRollcallAt), options)
       rounds.push({ ours: rows[commands.indexOf(checkout)] ?? [], theirs: rows[commands.indexOf(released)] ?? [] })
     }
     return compared(rounds)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { createClusterKey } from '@rollcall/node'
+import { withOpenAccess } from '@rollcall/testkit'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { metricsOf, READABLE_METRICS } from '../e2e/support/metrics.ts'
@@ -76,7 +77,7 @@ export class BenchNode {
         http: this.#http,
         mesh: this.mesh,
         join: peers,
-        set: [READABLE_METRICS, ...this.settings],
+        set: withOpenAccess([READABLE_METRICS, ...this.settings]),
       },
     })
     return this

@@ -5,7 +5,6 @@
 import diagnostics from 'node:diagnostics_channel'
 import { Socket } from 'node:net'
 import { loadConfig, type NodeOptions, type RunningNode, startNode } from '@rollcall/node'
-import { withOpenAccess } from '@rollcall/testkit'
 import { WebSocket } from 'ws'
 import { StallMonitor, type Stalls } from './stalls.ts'
 
@@ -98,7 +97,7 @@ let node: RunningNode | undefined
 let cpu = process.cpuUsage()
 
 const start = async (options: NodeOptions): Promise<NodeStarted> => {
-  const loaded = loadConfig({ ...options, set: withOpenAccess(options.set) }, { ROLLCALL_LOG_FORMAT: 'json' })
+  const loaded = loadConfig(options, { ROLLCALL_LOG_FORMAT: 'json' })
   if (!loaded.ok) throw new Error(loaded.problems.join(' '))
   const startedMs = performance.now()
   node = await startNode(loaded.config)

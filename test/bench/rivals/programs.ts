@@ -1,5 +1,6 @@
 /** Finds the servers that `rivals` compares, and knows how to start them. */
 
+import { execFileSync } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -28,7 +29,9 @@ export interface Program {
   /** Returns true when the server accepts registrations. */
   readonly isReady: (port: number) => Promise<boolean>
   /** Returns true if the server finds this agent. Undefined if a restart loses all data. */
-  readonly finds?: (port: number, agent: number) => Promise<boolean>
+  readonly finds?: (port: number, agent: number, token?: string) => Promise<boolean>
+  /** Returns a token for the clients of a running server. Undefined if they need none. */
+  readonly mint?: (place: Place) => string
 }
 
 /** Returns the path in ROLLCALL_RIVAL_…, or else the program of this name on PATH. */
@@ -57,35 +60,50 @@ const rival = (name: string, args: readonly string[]): Command | undefined => {
 const AGENTDNS_SCRIPT = fileURLToPath(new URL('./agentdns.sh', import.meta.url))
 export const ROLLCALL = fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
 
-const ask = async (port: number, path: string, body?: string) => {
-  const init = body === undefined ? {} : { method: 'POST', body }
+const ask = async (port: number, path: string, body?: string, token?: string) => {
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+  const init = body === undefined ? { headers } : { method: 'POST', headers, body }
   const response = await fetch(`http://127.0.0.1:${port}/${path}`, init)
   return { isOk: response.ok, text: await response.text() }
 }
 
-/** All load comes from one address, and faster than from real agents. */
 /** Its rivals run without access control, too. */
 const OPEN = withOpenAccess().flatMap((setting) => ['--set', setting])
+/** Named, because a release may be open by default. */
+const CLOSED = ['--set', 'access.read=token', '--set', 'registration.policy=token']
+/** All load comes from one address, and faster than from real agents. */
 const NO_LIMITS = [
   'limits.registrations_per_address_per_minute=0',
   'limits.reads_per_address_per_minute=0',
   'limits.frames_per_second_per_socket=100000',
 ].flatMap((setting) => ['--set', setting])
 
-/** @param first words before `node start`. */
-export const rollcallAt = (program: string, ...first: readonly string[]): Program => ({
+const rollcallWith = (access: readonly string[], program: string, first: readonly string[]): Program => ({
   name: 'rollcall',
   command: ({ folder, ports: [http, mesh] }) => {
     const addresses = ['--http', `127.0.0.1:${http}`, '--mesh', `/ip4/127.0.0.1/tcp/${mesh}/ws`]
     return {
       program,
-      args: [...first, 'node', 'start', '--name', 'bench', '--data', folder, ...addresses, ...NO_LIMITS, ...OPEN],
+      args: [...first, 'node', 'start', '--name', 'bench', '--data', folder, ...addresses, ...NO_LIMITS, ...access],
     }
   },
   isReady: async (port) => (await ask(port, 'ready')).isOk,
-  finds: async (port, agent) =>
+  finds: async (port, agent, token) =>
     (await ask(port, 'ready')).isOk &&
-    (await ask(port, `v1/entities/${new ZyndAgent(`${KEY_PREFIX}-${agent}`).id}`)).isOk,
+    (await ask(port, `v1/entities/${new ZyndAgent(`${KEY_PREFIX}-${agent}`).id}`, undefined, token)).isOk,
+})
+
+/** @param first words before `node start`. */
+export const rollcallAt = (program: string, ...first: readonly string[]): Program => rollcallWith(OPEN, program, first)
+
+/** A node whose clients need a token, as they do by default. */
+export const closedRollcallAt = (command: string): Program => ({
+  ...rollcallWith(CLOSED, process.execPath, [command]),
+  mint: ({ folder, ports: [http] }) => {
+    const words = `token mint --cluster --scope search --scope register -q --registry http://127.0.0.1:${http}`
+    const options = { encoding: 'utf8', env: { HOME: folder } } as const
+    return execFileSync(process.execPath, [command, ...words.split(' '), '--data', folder], options).trim()
+  },
 })
 
 const installedRollcall = installed('rollcall')

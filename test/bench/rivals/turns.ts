@@ -24,7 +24,7 @@ const LOAD = new URL('../load/rivals.ts', import.meta.url)
 interface Run {
   readonly program: Program
   readonly server: Server
-  readonly target: LoadTarget
+  target: LoadTarget
   readonly rows: Row[]
 }
 
@@ -88,7 +88,7 @@ const startOnce = async (run: Run): Promise<Row[]> => {
   if (program.finds === undefined) return []
   const startedMs = performance.now()
   server.start()
-  while (!(await program.finds(server.port, target.agents - 1).catch(() => false))) {
+  while (!(await program.finds(server.port, target.agents - 1, target.token).catch(() => false))) {
     if (performance.now() - startedMs > START_MS_MAX)
       throw new Error(`${program.name} does not find its agents after a restart`)
     await pause(START_POLL_MS)
@@ -123,8 +123,11 @@ export const measureInTurns = async (programs: readonly Program[], options: Benc
       runs.push({ program, server, target, rows: [] })
       server.start()
     }
-    for (const { program, server } of runs)
+    for (const run of runs) {
+      const { program, server } = run
       await until(30_000, `${program.name} ready`, () => program.isReady(server.port))
+      run.target = { ...run.target, token: program.mint?.(server.place) }
+    }
     for (const work of WORKS) {
       const loaded = runs.map((run) => ({ ...run, client: new CommandProcess<LoadCommand>(LOAD) }))
       await measure(loaded, work, options).finally(() => Promise.all(loaded.map(({ client }) => client.end())))

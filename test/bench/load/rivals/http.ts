@@ -10,7 +10,7 @@ export interface HttpMessage {
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body?: string
-  readonly token?: string
+  readonly token?: string | undefined
 }
 
 const HEAD_END = '\r\n\r\n'

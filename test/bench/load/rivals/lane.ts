@@ -16,6 +16,8 @@ export interface LoadTarget {
   readonly agents: number
   /** Number of lanes. Each has its own connection and sends one message at a time. */
   readonly connections: number
+  /** Is sent with each request over HTTP. */
+  readonly token?: string | undefined
 }
 
 /** Client of one server. */

@@ -72,6 +72,7 @@ export const rollcall: LoadClient = {
   lanes: (work, target) => {
     if (work === 'activate') return heartbeatLanes(target, 1)
     if (work === 'heartbeat') return heartbeatLanes(target, HEARTBEATS_PER_AGENT)
-    return httpLanes(messages(work, target.agents), target, isDoneOnce(work))
+    const all = messages(work, target.agents).map((message) => ({ ...message, token: target.token }))
+    return httpLanes(all, target, isDoneOnce(work))
   },
 }
