@@ -1,23 +1,24 @@
-/** Reads exact numbers of bytes and lines from a stream of chunks. */
+/** Reads exact numbers of bytes and lines from a stream of chunks. What it returns shares memory with its neighbors. */
 export class ByteReader {
   readonly #chunks: AsyncIterator<Uint8Array>
-  #buffered: Buffer = Buffer.alloc(0)
+  #buffered = new Uint8Array()
+  /** Where the unread bytes begin. */
+  #start = 0
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]()
   }
 
-  /** Returns a copy of the next `length` bytes, or undefined if fewer are left. */
+  /** Returns the next `length` bytes, or undefined if fewer are left. */
   async exactly(length: number): Promise<Uint8Array | undefined> {
-    if (!(await this.#buffer(length))) return undefined
-    return this.#take(length)
+    return this.#holds(length) || (await this.#buffer(length)) ? this.#take(length) : undefined
   }
 
   /** Returns the next line with its line feed, or undefined if it is longer than `max` bytes. */
   async line(max: number): Promise<Uint8Array | undefined> {
     for (let length = 1; length <= max; length++) {
       if (!(await this.#buffer(length))) return undefined
-      if (this.#buffered[length - 1] === 0x0a) return this.#take(length)
+      if (this.#buffered[this.#start + length - 1] === 0x0a) return this.#take(length)
     }
     return undefined
   }
@@ -26,22 +27,28 @@ export class ByteReader {
     return !(await this.#buffer(1))
   }
 
+  #holds(length: number): boolean {
+    return this.#start + length <= this.#buffered.length
+  }
+
   #take(length: number): Uint8Array {
-    const taken = new Uint8Array(this.#buffered.subarray(0, length))
-    this.#buffered = this.#buffered.subarray(length)
-    return taken
+    this.#start += length
+    return this.#buffered.subarray(this.#start - length, this.#start)
   }
 
   async #buffer(length: number): Promise<boolean> {
-    const parts = [this.#buffered]
-    let held = this.#buffered.length
+    const parts: Uint8Array[] = [this.#buffered.subarray(this.#start)]
+    let held = this.#buffered.length - this.#start
     while (held < length) {
       const { done, value } = await this.#chunks.next()
       if (done === true) break
-      parts.push(Buffer.from(value))
+      parts.push(value)
       held += value.length
     }
-    if (parts.length > 1) this.#buffered = Buffer.concat(parts)
+    if (parts.length > 1) {
+      this.#buffered = new Uint8Array(Buffer.concat(parts))
+      this.#start = 0
+    }
     return held >= length
   }
 }

@@ -46,6 +46,8 @@ const LINE_BYTES_MAX = 64
 /** Far larger than any row. A longer frame means that the file is damaged. */
 const FRAME_BYTES_MAX = 16 * 1024 * 1024
 const SEED_BYTES = 32
+const HEAD_BYTES = 5
+const CHUNK_BYTES = 64 * 1024
 
 const KINDS = { header: 0x48, key: 0x4b, pair: 0x50, end: 0x45 } as const
 const NAMES: ReadonlyMap<number, AnyTable> = new Map(
@@ -59,7 +61,7 @@ export const backupHeader = (nodeId: string): BackupHeader => ({
   software: SOFTWARE,
 })
 
-/** Encodes a backup, one chunk per frame. */
+/** Encodes a backup. Rows share chunks, because each chunk costs its reader a write. */
 export async function* encodeBackup({
   header,
   key,
@@ -67,31 +69,44 @@ export async function* encodeBackup({
   mark = STORE_FORMAT,
 }: BackupContent): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
-  const hashed = (bytes: Uint8Array): Uint8Array => {
+  const hashed = (parts: readonly Uint8Array[]): Uint8Array => {
+    const bytes = Buffer.concat(parts)
     hash.update(bytes)
     return bytes
   }
   const { nodeId, madeAt, software } = header
-  yield hashed(Buffer.from(`${NAME} ${mark}\n`))
-  yield hashed(frame(KINDS.header, Buffer.from(JSON.stringify({ node_id: nodeId, made_at: madeAt, software }))))
-  if (key !== undefined) yield hashed(frame(KINDS.key, key))
-  for await (const pair of pairs) yield hashed(frame(KINDS.pair, pairBytes(pair)))
-  yield frame(KINDS.end, hash.digest())
+  yield hashed([
+    Buffer.from(`${NAME} ${mark}\n`),
+    frame(KINDS.header, Buffer.from(JSON.stringify({ node_id: nodeId, made_at: madeAt, software }))),
+    ...(key === undefined ? [] : [frame(KINDS.key, key)]),
+  ])
+  const waiting: Uint8Array[] = []
+  let waitingBytes = 0
+  for await (const [table, rowKey, value] of pairs) {
+    const row = frame(KINDS.pair, headOf(ALL_TABLES[table], rowKey.length), rowKey, value)
+    waiting.push(row)
+    waitingBytes += row.length
+    if (waitingBytes < CHUNK_BYTES) continue
+    yield hashed(waiting.splice(0))
+    waitingBytes = 0
+  }
+  yield Buffer.concat([hashed(waiting), frame(KINDS.end, hash.digest())])
 }
 
-const frame = (kind: number, bytes: Uint8Array): Uint8Array => {
-  const head = Buffer.alloc(5)
-  head.writeUInt8(kind)
-  head.writeUInt32BE(bytes.length, 1)
-  return Buffer.concat([head, bytes])
+const frame = (kind: number, ...parts: readonly Uint8Array[]): Uint8Array => {
+  const length = parts.reduce((sum, part) => sum + part.length, 0)
+  return Buffer.concat([headOf(kind, length), ...parts])
 }
 
-const pairBytes = ([table, key, value]: Pair): Uint8Array => {
-  const head = Buffer.alloc(5)
-  head.writeUInt8(ALL_TABLES[table])
-  head.writeUInt32BE(key.length, 1)
-  return Buffer.concat([head, key, value])
+/** Frames and rows both begin with one byte and a length. */
+const headOf = (first: number, length: number): Uint8Array => {
+  const head = Buffer.allocUnsafe(HEAD_BYTES)
+  head.writeUInt8(first)
+  head.writeUInt32BE(length, 1)
+  return head
 }
+
+const lengthIn = (head: Uint8Array): number => new DataView(head.buffer, head.byteOffset).getUint32(1)
 
 /**
  * Decodes a backup. The content is verified only when the generator completes without an error. @throws BackupError
@@ -102,10 +117,10 @@ export async function* decodeBackup(chunks: AsyncIterable<Uint8Array>): AsyncGen
   const reader = new ByteReader(chunks)
   await readName(reader, hash)
   for (let count = 0; ; count++) {
-    const head = await reader.exactly(5)
+    const head = await reader.exactly(HEAD_BYTES)
     if (head === undefined) throw damaged('the file is truncated')
     const kind = head[0]
-    const length = Buffer.from(head).readUInt32BE(1)
+    const length = lengthIn(head)
     if (length > FRAME_BYTES_MAX) throw damaged(`invalid frame length ${length}`)
     const bytes = await reader.exactly(length)
     if (bytes === undefined) throw damaged('the file is truncated')
@@ -151,9 +166,9 @@ const headerOf = (bytes: Uint8Array): BackupHeader => {
 
 const pairOf = (bytes: Uint8Array): Pair => {
   const table = NAMES.get(bytes[0] ?? 0)
-  const keyLength = bytes.length < 5 ? -1 : Buffer.from(bytes).readUInt32BE(1)
-  if (table === undefined || keyLength < 0 || 5 + keyLength > bytes.length) throw damaged('invalid row')
-  return [table, bytes.subarray(5, 5 + keyLength), bytes.subarray(5 + keyLength)]
+  const keyEnd = bytes.length < HEAD_BYTES ? Number.POSITIVE_INFINITY : HEAD_BYTES + lengthIn(bytes)
+  if (table === undefined || keyEnd > bytes.length) throw damaged('invalid row')
+  return [table, bytes.subarray(HEAD_BYTES, keyEnd), bytes.subarray(keyEnd)]
 }
 
 const damaged = (why: string): BackupError => new BackupError('damaged', `damaged backup: ${why}`)
