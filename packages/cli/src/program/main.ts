@@ -6,6 +6,7 @@ import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../o
 import { Changes } from './changes.ts'
 import { Context, type Streams } from './context.ts'
 import { CommandError, candidateLines, OutputError, reportOf, reportText } from './failure.ts'
+import { leaveParserUnoptimized } from './http-parser.ts'
 import { loadCommands, wordsOf } from './load-commands.ts'
 import { makeProgram } from './program.ts'
 import { onStopSignal } from './signals.ts'
@@ -23,6 +24,7 @@ export const main = async (args: readonly string[]): Promise<number> => {
   // A closed terminal must not end `run` before its goodbye.
   for (const stream of [stdout, stderr]) stream.on('error', () => undefined)
   if (name === 'dev') output?.failure.addEventListener('abort', () => process.emit('SIGTERM', 'SIGTERM'))
+  else if (!outlivesOutput) leaveParserUnoptimized()
   const exit = await runCommand(args, { stdout: output ?? stdout, stderr, environment }, onStopSignal)
   // An aborted connect to a registry that drops packets would keep the wrapper alive for seconds.
   if (name === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()
