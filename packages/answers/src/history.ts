@@ -3,10 +3,37 @@ import { GOODBYE_REASONS } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import { Time } from './parts.ts'
 
+const EVENT_TYPES = [
+  'Of an entity: registered, updated, deregistered or tools_changed.',
+  'Of its health: active, inactive, suspect or recovered.',
+  'Of a service: service_created, service_updated or service_removed.',
+  'Of a developer: developer_registered, developer_updated or developer_deregistered.',
+  'Of a handle or name: handle_claimed, handle_released, handle_lost, name_registered, name_released or name_lost.',
+  'The type gap means that you may have missed events.',
+].join(' ')
+
+const EVENT_REASONS = [
+  'owner: the owner made the change with a signed request.',
+  'beat (active): the entity sent a heartbeat.',
+  'goodbye (inactive): the entity sent a goodbye.',
+  'silence, lease_ended (inactive): no heartbeat came before the end of the threshold, or of the lease.',
+  'connection_lost (suspect): the entity lost the connection to its home node.',
+  'node_unreachable (suspect): its home node cannot be reached.',
+  'removed (deregistered): an operator removed the record.',
+  'unused (deregistered): the registration expired without ever getting a heartbeat.',
+  'expired (deregistered): the instance was inactive for too long.',
+  'revoked (inactive, deregistered): the token or the secret of the instance is no longer valid.',
+  'from_future (inactive, deregistered): the clock of the node was wrong, and it has dropped data that was dated in the future.',
+  'conflict_duplicate_name (handle_lost, name_lost): somebody else had claimed it earlier.',
+].join(' ')
+
 export const EventSchema = Type.Object(
   {
-    cursor: Type.String(),
-    type: Type.String(),
+    cursor: Type.String({
+      description:
+        'Send it as since to resume after this event. It is valid only at this node, until the node restarts. The cursor 0-0 brings all events that the node keeps.',
+    }),
+    type: Type.String({ description: EVENT_TYPES }),
     at: Time,
     entity_id: Type.Optional(Type.String()),
     name: Type.Optional(Type.String()),
@@ -18,7 +45,7 @@ export const EventSchema = Type.Object(
     holder: Type.Optional(Type.String({ description: 'Current holder of the lost handle or name.' })),
     from: Type.Optional(Type.String()),
     to: Type.Optional(Type.String()),
-    reason: Type.Optional(Type.String()),
+    reason: Type.Optional(Type.String({ description: EVENT_REASONS })),
     goodbye_reason: Type.Optional(Type.String({ enum: GOODBYE_REASONS })),
     tools_hash: Type.Optional(Type.String({ description: 'After tools_changed.' })),
     previous_tools_hash: Type.Optional(Type.String()),

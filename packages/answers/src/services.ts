@@ -17,7 +17,7 @@ const CallsSchema = Type.Object(
     reason: Type.Optional(
       Type.String({
         description:
-          'not_running, no_tunnel, login_refused, login_missing, login_awaited, private_tools, no_answer, no_start, no_extension, reads_secrets, disabled, other_watcher or not_approved.',
+          'not_running, no_tunnel, login_refused, login_missing, login_awaited, private_tools, no_answer, no_start, no_extension, reads_secrets, disabled, other_watcher, not_approved, only_for_nodes or guard_down.',
       }),
     ),
     cause: Type.Optional(Type.String({ description: 'The reason in words.' })),
