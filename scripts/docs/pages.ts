@@ -5,8 +5,8 @@ import { renderErrors } from './errors.ts'
 import { renderEncoderKernel, renderKernel } from './kernel.ts'
 import { renderMetrics } from './metrics.ts'
 import { renderOpenapi } from './openapi.ts'
+import { renderRefusals } from './refusals.ts'
 import { renderRoutes } from './routes.ts'
-
 import { renderSettings } from './settings.ts'
 
 export const madePages: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -15,6 +15,7 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/errors.md': renderErrors,
   'docs/metrics.md': renderMetrics,
   'docs/openapi.json': renderOpenapi,
+  'docs/refusals.md': renderRefusals,
   'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
   'packages/search/src/storage/kernel-code.ts': renderKernel,

@@ -6,19 +6,23 @@ import { type CallObstacle, cutText, type Guard, identityOf } from '@rollcall/pr
 
 const NAME_CHARS_MAX = 60
 
+/** The reasons that come from no rule. docs/refusals.md has a row for each. */
+export type ObstacleReason = CallObstacle | 'not_running' | 'no_tunnel' | 'guard_down'
+type KnownObstacle = Obstacle & { readonly reason: ObstacleReason }
+
 const watcherOf = ({ record }: EntityView): string => {
   const name = record.profile.observedBy
   return name === undefined ? 'its `rollcall run`' : `the watcher ${cutText(name, NAME_CHARS_MAX)}`
 }
 
-export const notRunning = (entity: EntityView): Obstacle => ({
+export const notRunning = (entity: EntityView): KnownObstacle => ({
   reason: 'not_running',
   cause: healthIn(entity).cause ?? 'no instance runs',
   remedy: `Check that ${watcherOf(entity)} runs, and read its log. The log also has the output of a local server.`,
 })
 
 /** A watcher whose token has ended cannot report that, so no node knows which of the two causes it is. */
-export const noTunnel = (entity: EntityView, team: string): Obstacle => ({
+export const noTunnel = (entity: EntityView, team: string): KnownObstacle => ({
   reason: 'no_tunnel',
   cause: 'its watcher has no tunnel to a node',
   remedy: `Read the log of ${watcherOf(entity)}, and start it if it has stopped. If its token was revoked or has expired, restart it with a new one, which the holder of the cluster key creates with \`rollcall team token ${team}\`. Otherwise check that it can open a WebSocket to the nodes in its --registry.`,
@@ -83,7 +87,7 @@ export const reported = (entity: EntityView, reason: string): Obstacle => {
   return { reason, cause, remedy: remedy(watcherOf(entity)) }
 }
 
-export const guardDown = (rule: Guard): Obstacle => ({
+export const guardDown = (rule: Guard): KnownObstacle => ({
   reason: 'guard_down',
   cause: `its guard ${identityOf(rule)} cannot be asked`,
   remedy: `No call passes without it. \`rollcall info ${titleOfScope(rule.guard)}\` shows its state, its tools and its rules.`,

@@ -1,6 +1,7 @@
 /** Writes each call into the log on the disk, into the metrics, and if the operator wants that to the output of the node. */
 
 import { randomUUID } from 'node:crypto'
+import type { RefusalReason } from '@rollcall/access'
 import type { LoggedCallJson } from '@rollcall/answers'
 import type { CatalogService } from '@rollcall/core'
 import { ANONYMOUS, addressOf, type EntityView, isPrivate } from '@rollcall/core'
@@ -84,7 +85,7 @@ export class CallRecorder {
       const durationMs = Math.round(clock.monotonicMs() - startedMs)
       const ending = {
         outcome,
-        ...(outcome === 'forbidden' && { refusal: served ? 'by_instance' : refusalIn(failure) }),
+        ...(outcome === 'forbidden' && { refusal: refusalIn(failure, served !== undefined) }),
         ...(served && { instance: { id: served.id, name: instanceNameOf(served) } }),
       }
       complete?.({ ...ending, ...(guard && { guard }), durationMs })
@@ -117,11 +118,15 @@ export class CallRecorder {
   }
 }
 
-/** Takes a refusal by this node. Those that name neither a rule nor a scope come from the owner's offer. */
-const refusalIn = (failure: Failure | undefined): string => {
+/** docs/refusals.md has a row for each. */
+export type LoggedRefusal = RefusalReason | 'guard' | 'not_read_only' | 'by_instance'
+
+/** A refusal by this node that names neither a rule nor a scope comes from the owner's offer. */
+const refusalIn = (failure: Failure | undefined, hasReachedInstance: boolean): LoggedRefusal => {
+  if (hasReachedInstance) return 'by_instance'
   if (failure === MAY_WRITE) return 'not_read_only'
   const { rule = 'not_offered', scope } = failure?.details ?? {}
-  return scope === undefined ? String(rule) : 'missing_scope'
+  return scope === undefined ? (String(rule) as LoggedRefusal) : 'missing_scope'
 }
 
 /** Finding the address parses a URL, which is too slow for each call. */
