@@ -8,6 +8,7 @@ import { renderOpenapi } from './openapi.ts'
 import { renderRefusals } from './refusals.ts'
 import { renderRoutes } from './routes.ts'
 import { renderSettings } from './settings.ts'
+import { renderWatcherFile } from './watcher-file.ts'
 
 export const madePages: Readonly<Record<string, () => string | Promise<string>>> = {
   'deploy/config/default.toml': renderDefaultToml,
@@ -18,6 +19,7 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/refusals.md': renderRefusals,
   'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
+  'docs/watcher-file.md': renderWatcherFile,
   'packages/search/src/storage/kernel-code.ts': renderKernel,
   'packages/encoder/src/process/kernel-code.ts': renderEncoderKernel,
 }

@@ -46,16 +46,16 @@ export interface WatcherInit extends TeamsInit {
   readonly clock?: Clock
 }
 
-const INTERVAL_MS = 10_000
+export const INTERVAL_MS = 10_000
 /** The default interval grows so that a large fleet makes one check in this time. */
-const PER_CHECK_MS = 30
+export const PER_CHECK_MS = 30
 /** Container engines kill a program that has not stopped after ten seconds. */
-const DRAIN_MS = 5_000
+export const DRAIN_MS = 5_000
 const READINGS_MAX = 8
 const CHECKS_MAX = 32
 const PATIENCE_MS = 500
 /** Each costs a connection, a session at the server, and memory. Further servers are read at each refresh. */
-const STREAMS_MAX = 64
+export const STREAMS_MAX = 64
 /** A problem of the whole watcher that lasts is reported once in this time, and again after a lost connection. */
 const REPEAT_MS = 300_000
 

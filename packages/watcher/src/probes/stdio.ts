@@ -49,8 +49,8 @@ export interface StdioOptions extends ProcessOptions, Pick<ProbeOptions, 'timeou
 }
 
 /** `npx` and `uvx` may have to download the server first. The time doubles whenever it was too short. */
-const START_MS = 60_000
-const START_MS_MAX = 600_000
+export const START_MS = 60_000
+export const START_MS_MAX = 600_000
 /** A server that exits sooner, and not for the first time, waits longer and longer for its next start. */
 const STABLE_MS = 60_000
 const RESTART = { baseMs: 2_000, capMs: 60_000 }

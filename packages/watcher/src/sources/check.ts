@@ -10,7 +10,7 @@ interface Checked {
   readonly at?: Address | undefined
 }
 
-const WORDS = ['auto', 'http', 'tcp', 'mcp', 'a2a']
+export const WORDS = ['auto', 'http', 'tcp', 'mcp', 'a2a']
 
 /** @param isUnread nothing is detected, so by default only the port is checked. @throws ServiceError */
 export const checkOf = (entry: Members, server: Address | undefined, isUnread: boolean): Checked => {

@@ -7,7 +7,7 @@ import { requireSwitch } from './members.ts'
 import { parseService, type Spelling } from './service.ts'
 
 export const PREFIX = 'rollcall.'
-const IN_KEYS: Spelling = {
+export const IN_KEYS: Spelling = {
   nameOf: (member) => PREFIX + member,
   knowsStarts: true,
   others: ['enable', 'port', 'path', 'network'],

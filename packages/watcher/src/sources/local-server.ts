@@ -15,7 +15,7 @@ export interface FilePlace {
   readonly mayStart: boolean
 }
 
-const MEMBERS = ['command', 'args', 'env', 'inherit_env', 'cwd']
+export const MEMBERS = ['command', 'args', 'env', 'inherit_env', 'cwd']
 const VARIABLE = /(\$?)\$\{(\w+)(?::-([^}]*))?\}/g
 
 /** Like `parseService`, with the members of a program. @throws ServiceError */

@@ -3,7 +3,7 @@ import { isJsonObject, type Json, type JsonObject, parseDuration, quoteText } fr
 import type { Environment } from '../input.ts'
 
 const VARIABLE = /\$\{(\w+)(?::-([^}]*))?\}/g
-const PERIOD_MS = { min: 100, max: 86_400_000 }
+export const PERIOD_MS = { min: 100, max: 86_400_000 }
 
 /** An invalid value. The message never quotes a value that may be secret. */
 export class ServiceError extends Error {

@@ -7,7 +7,7 @@ import { parseService, ServiceError } from './service.ts'
 /** A number of seconds, or a text such as `500ms` or `5m`. */
 type Duration = number | string
 
-/** docs/fleet.md describes each member. */
+/** docs/watcher-file.md describes each member. */
 export interface ServiceOptions {
   readonly name: string
   readonly url?: string

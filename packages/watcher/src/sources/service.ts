@@ -56,7 +56,7 @@ export const IN_FILE: Spelling = {
 }
 
 const RECORD_MEMBERS = ['summary', 'category', 'tags', 'version', 'labels', 'transport', 'server_json'] as const
-const MEMBERS: readonly string[] = [
+export const MEMBERS: readonly string[] = [
   ...[
     'name',
     'id',
@@ -85,7 +85,7 @@ const MEMBERS: readonly string[] = [
 ]
 /** What goes to a server or its provider, and is the same for all callers. */
 const SENT_MEMBERS = ['url', 'connect', 'check', 'openapi', ...LOGIN_MEMBERS.filter((one) => one !== 'login_hint')]
-const KINDS = ['mcp', 'a2a', 'http'] as const
+export const KINDS = ['mcp', 'a2a', 'http'] as const
 
 export interface ServiceContext {
   readonly spelling?: Spelling

@@ -10,8 +10,9 @@ import { parseFileService } from './local-server.ts'
 import { ServiceError } from './service.ts'
 import { isCollection, isMapping, membersOf } from './yaml-scalars.ts'
 
+export const TOP_MEMBERS = ['services', 'defaults']
 /** Members whose defaults add to those of a service. */
-const JOINED = ['labels', 'headers', 'env']
+export const JOINED = ['labels', 'headers', 'env']
 
 type Path = readonly (string | number)[]
 
@@ -68,7 +69,7 @@ const outlineOf = (yaml: BoundedYaml, errorAt: ServicesFile['errorAt']): Service
   const { top } = yaml
   if (!isMapping(top) || !isCollection(top.services))
     throw errorAt(['services'], 'expected services: with a list; write services: [] to register nothing')
-  const unknown = Object.keys(top).find((key) => !/^(?:services$|defaults$|x-)/.test(key))
+  const unknown = Object.keys(top).find((key) => !TOP_MEMBERS.includes(key) && !key.startsWith('x-'))
   if (unknown !== undefined)
     throw errorAt([unknown], `unknown field ${quoteText(unknown)}; expected services or defaults`)
   const given = top.defaults ?? {}
