@@ -3,6 +3,7 @@ import { renderDefaultToml } from '@rollcall/node'
 import { renderCli } from './cli.ts'
 import { renderErrors } from './errors.ts'
 import { renderEncoderKernel, renderKernel } from './kernel.ts'
+import { renderLimits } from './limits.ts'
 import { renderMetrics } from './metrics.ts'
 import { renderOpenapi } from './openapi.ts'
 import { renderRefusals } from './refusals.ts'
@@ -14,6 +15,7 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'deploy/config/default.toml': renderDefaultToml,
   'docs/cli.md': renderCli,
   'docs/errors.md': renderErrors,
+  'docs/limits.md': renderLimits,
   'docs/metrics.md': renderMetrics,
   'docs/openapi.json': renderOpenapi,
   'docs/refusals.md': renderRefusals,

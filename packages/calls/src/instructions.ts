@@ -9,8 +9,8 @@ import type { OfferedService } from './offered-services.ts'
 import { toolCountOf, toolNamesOf } from './overview.ts'
 
 /** They are part of every request that an editor sends to its model. */
-const CHARS_MAX = 1_999
-const TOOLS_MAX = 12
+export const CHARS_MAX = 1_999
+export const TOOLS_MAX = 12
 /** The lines of more services would not fit. */
 const SERVICES_MAX = 100
 /** Parsing more would delay the start of every editor. */

@@ -11,9 +11,9 @@ import { prefixOf, toolsOf } from './tool-id.ts'
 import type { Overview } from './tools.ts'
 
 /** About 3,000 tokens of a model. */
-const CHARS_MAX = 12_000
+export const CHARS_MAX = 12_000
 /** More names than these would not fit, so their lists need not be parsed. */
-const NAMES_MAX = 800
+export const NAMES_MAX = 800
 const COUNTED_MAX = 300
 
 const HOW = 'The id of a tool is SERVICE:TOOL. Pass a service for signatures.'

@@ -45,7 +45,7 @@ const QUEUE_TIMEOUT_MS = 2_000
 const FAILED_FOR_MS = 10_000
 const FAILED_MAX = 10_000
 /** Commas, lists and objects of a signed card. 1 MiB of skills have about 30,000, and verifying them takes 40 ms. */
-const SEPARATORS_MAX = 50_000
+export const SEPARATORS_MAX = 50_000
 /** A search reuses any card for this long, so that one request does not cause a fetch for each of its hits. */
 const SEARCH_REUSE_SECONDS = 10
 

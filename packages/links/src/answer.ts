@@ -7,7 +7,7 @@ import { ok, type ProfileField, parseEntityId, type Result, type SearchRequest }
 import { ANSWER_BYTES_MAX, type AnswerJson, type HitJson, MATCHED_MAX, type Question } from './wire.ts'
 
 /** Bytes of the tools and instructions of the best hits of a search. Further hits come without them. */
-const DETAIL_BYTES_MAX = 512 * 1024
+export const DETAIL_BYTES_MAX = 512 * 1024
 /** Leaves room for the statistics. */
 const HITS_BYTES_MAX = ANSWER_BYTES_MAX - 512 * 1024
 /** Every result shows these. */

@@ -5,7 +5,7 @@ import { type Endpoints, readDocuments } from './documents.ts'
 import type { IssuerSettings } from './settings.ts'
 
 /** Longest time for which a withdrawn key still works. */
-const REFRESH_MS = 5 * 60_000
+export const REFRESH_MS = 5 * 60_000
 /** Shortest time between two requests. Anyone can send tokens with unknown keys. */
 const RETRY_MS = 10_000
 const TIMEOUT_MS = 5_000

@@ -16,9 +16,9 @@ interface NightlyInit {
   readonly backup: () => AsyncIterable<Uint8Array>
 }
 
-const KEPT = 7
+export const KEPT = 7
 const CHECK_MS = 10_000
-const RETRY_MS = 3_600_000
+export const RETRY_MS = 3_600_000
 const OWN_FILE = /^rollcall-\d{4}-\d\d-\d\d\.backup$/
 /** What a node leaves behind if it is killed while it writes. */
 const DRAFT = /^rollcall-\d{4}-\d\d-\d\d\.backup\.\d+\.unverified/

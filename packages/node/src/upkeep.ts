@@ -16,7 +16,7 @@ interface UpkeepInit {
 }
 
 const CHECK_MS = 60_000
-const NOTICE_MS = 30 * 86_400_000
+export const NOTICE_MS = 30 * 86_400_000
 
 export const startUpkeep = (init: UpkeepInit, stack: ClosingStack): void => {
   const { config, cluster, tls } = init

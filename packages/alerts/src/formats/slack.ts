@@ -7,7 +7,7 @@ import type { Format, RenderContext } from './format.ts'
 import { byImportance, linkOf, type Message, sentenceOf, titleIn } from './message.ts'
 
 /** Events that a message describes. */
-const LINES_MAX = 10
+export const LINES_MAX = 10
 /** Names with which a message about several events starts. */
 const NAMES_MAX = 5
 const NAME_CHARS_MAX = 40

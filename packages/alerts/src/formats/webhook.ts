@@ -7,7 +7,7 @@ import type { Format, RenderContext } from './format.ts'
 import { byImportance, causeIn, iso, linkOf, type Message, type Rendered, sentenceOf } from './message.ts'
 
 /** Events that a message describes in full. Further ones have only id, type, subject and name. */
-const DESCRIBED_MAX = 50
+export const DESCRIBED_MAX = 50
 
 const render = ({ id, events, isShort }: Message, { secret, nowMs, nodeUrl }: RenderContext): Rendered => {
   const [first] = events

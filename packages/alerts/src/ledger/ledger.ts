@@ -6,11 +6,11 @@ import { isOpen, KEY_PREFIX, typeOf } from '../event-types.ts'
 import { type AlertEvent, type Delivery, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
 
 /** Time for which an event is retried and its delivery remembered. */
-const RETENTION_MS = 3 * 86_400_000
+export const RETENTION_MS = 3 * 86_400_000
 /** Further time for which a node that left is excused. By then its peers have forgotten it. */
 const LEFT_MS = 30 * 86_400_000
 /** Events and deliveries within the retention. Beyond it, the older half is forgotten. */
-const RECENT_ROWS_MAX = 200_000
+export const RECENT_ROWS_MAX = 200_000
 
 export interface Held {
   readonly row: Row

@@ -9,9 +9,9 @@ import { type Receiver, wants } from './receiver.ts'
 
 /** A message waits until no event has arrived for the first time, and at most for the second. */
 const QUIET_MS = 1_500
-const GROUP_MS = 4_000
+export const GROUP_MS = 4_000
 /** Time for which a repeat waits for another message to join. */
-const REPEAT_MS = 900_000
+export const REPEAT_MS = 900_000
 
 const SENT_TYPES: ReadonlySet<string> = new Set(ALERT_TYPES)
 

@@ -5,9 +5,9 @@ import { doubledMs } from '@rollcall/utils'
 import type { PostAnswer } from '../init.ts'
 import type { Delivery } from '../ledger/rows.ts'
 
-const FIRST_RETRY_MS = 2_000
-const RETRY_MAX_MS = 300_000
-const RETRY_AFTER_MAX_MS = 3_600_000
+export const FIRST_RETRY_MS = 2_000
+export const RETRY_MAX_MS = 300_000
+export const RETRY_AFTER_MAX_MS = 3_600_000
 /** Answers that may be about this one message, which must not block later ones for days. */
 const INVALID_MESSAGE: ReadonlySet<number> = new Set([400, 413, 422])
 const INVALID_ATTEMPTS_MAX = 10

@@ -12,7 +12,7 @@ import { Backlog } from './backlog.ts'
 import { afterAttempt, GONE, problemOf } from './outcome.ts'
 import { type Receiver, wants } from './receiver.ts'
 
-const TIMEOUT_MS = 15_000
+export const TIMEOUT_MS = 15_000
 /** Somebody waits for a test, and an edge node must answer before its own limit. */
 const TEST_TIMEOUT_MS = 4_000
 /** Time that each node leaves to the one before it. */

@@ -58,8 +58,8 @@ export type Description = Omit<AlertEvent, 'kind' | 'id' | 'type' | 'subject' | 
 /** `unclear`: no finding yet, and no event of the registry will announce one. */
 export type Verdict = Finding | 'unclear' | undefined
 
-const FLAPS_WITHIN_MS = 3_600_000
-const DOUBLINGS_MAX = 5
+export const FLAPS_WITHIN_MS = 3_600_000
+export const DOUBLINGS_MAX = 5
 /** Keeps an event far below the size of a row. */
 const LABEL_CHARS_MAX = 30_000
 export const NAME_CHARS_MAX = 200

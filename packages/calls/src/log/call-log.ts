@@ -17,9 +17,9 @@ import { Counter } from './summary.ts'
 
 type LogHost = Pick<CallsHost, 'rows' | 'clock' | 'log' | 'metrics'> & { readonly gaps?: () => Gap[] }
 
-const LINES_MAX = 500_000
+export const LINES_MAX = 500_000
 /** A crash loses the lines of this time. No call waits for the disk. */
-const FLUSH_MS = 200
+export const FLUSH_MS = 200
 const TRIM_MS = 60_000
 /** Lines that wait while the disk is full. */
 const WAITING_MAX = 50_000

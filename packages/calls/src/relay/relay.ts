@@ -34,9 +34,9 @@ import { Tunnels } from './tunnels/tunnels.ts'
 
 const SWEEP_MS = 250
 /** Time in which a node that stops still takes calls, while its agents move. */
-const MOVE_MS = 3_000
+export const MOVE_MS = 3_000
 /** Time for running calls. It leaves 10 s of the 30 s after which Kubernetes kills a pod. */
-const DRAIN_MS = 20_000
+export const DRAIN_MS = 20_000
 /** Time for other nodes to confirm what they were sent. */
 const FLUSH_MS = 500
 const STOP_POLL_MS = 20

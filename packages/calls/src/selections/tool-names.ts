@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { RuleScope } from '@rollcall/protocol'
 
 /** What the strictest providers of models accept. */
-const CHARS_MAX = 64
+export const CHARS_MAX = 64
 const HASH_CHARS = 8
 /** Room for the team and the service, if the tool needs the rest. */
 const PREFIX_CHARS_MIN = 20

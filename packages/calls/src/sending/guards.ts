@@ -27,7 +27,7 @@ import type { CallsHost } from '../host.ts'
 import { lastingSubjectOf } from '../logins/ended.ts'
 import type { McpCall } from '../tools.ts'
 
-const ANSWER_MS = 5_000
+export const ANSWER_MS = 5_000
 const REASON_CHARS_MAX = 500
 const NO_VERDICT = 'the call was not sent, because its guard gave no verdict'
 const TOO_SLOW = notRun('timeout', `it has not answered within ${ANSWER_MS / 1_000} s`)

@@ -40,7 +40,7 @@ export interface BridgeInit {
   log(text: string): void
 }
 
-const OPEN_MAX = 1_000
+export const OPEN_MAX = 1_000
 const REMEMBERED_MAX = 10_000
 const TOO_MANY = notRun('rate_limited', `${OPEN_MAX} messages of this editor are under way, so this one was not sent`)
 const TOOLS_CHANGED = '{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}'

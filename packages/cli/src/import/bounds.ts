@@ -3,7 +3,7 @@ import { EXCESS, FILE_LIMITS, TextError } from '@rollcall/watcher/file'
 import { UsageError } from '../program/failure.ts'
 
 /** Their parsers take seconds for each MiB. The largest HCL has room for 10,000 services. */
-const MIB_MAX = { TOML: 1, HCL: 4 }
+export const MIB_MAX = { TOML: 1, HCL: 4 }
 
 /** @throws UsageError */
 export const checkSize = (text: string, file: string, syntax: keyof typeof MIB_MAX): void => {

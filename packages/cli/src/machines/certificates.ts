@@ -15,7 +15,7 @@ export interface Credentials {
 
 const DAY_MS = 86_400_000
 /** Apple's systems refuse a certificate that lasts more than 825 days, also from a private CA. */
-const LIFETIME_MS = 820 * DAY_MS
+export const LIFETIME_MS = 820 * DAY_MS
 const RENEWAL_MS = 365 * DAY_MS
 const CA_LIFETIME_MS = 30 * 365 * DAY_MS
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }

@@ -6,7 +6,7 @@ import { chunksOf } from '../http/exchange.ts'
 /** A server that answers, but not in a usable way. The message continues a sentence that starts with its URL. */
 export class EndpointFault extends Error {}
 
-const BYTES_MAX = 2 * LIMITS.contentBytesMax
+export const BYTES_MAX = 2 * LIMITS.contentBytesMax
 
 export const mediaTypeOf = ({ headers }: Response): string =>
   headers.get('content-type')?.split(';')[0]?.trim().toLowerCase() ?? ''

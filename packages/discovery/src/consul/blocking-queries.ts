@@ -5,9 +5,9 @@ import type { Failure } from '@rollcall/protocol'
 import type { ServiceCatalog } from '../instances/catalog.ts'
 
 /** Maximum number of waiting requests. */
-const QUERIES_MAX = 4_096
+export const QUERIES_MAX = 4_096
 /** Maximum number of waiting requests per address. Prometheus waits for each service separately. */
-const QUERIES_PER_ADDRESS_MAX = 1_024
+export const QUERIES_PER_ADDRESS_MAX = 1_024
 const RETRY_SECONDS = 30
 /** Time between a change and its answer, so that one answer contains several changes. */
 const PAUSE_MS = 100

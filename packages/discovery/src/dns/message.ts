@@ -38,9 +38,9 @@ export const QUERY_BYTES_MAX = 512
 /** An OPT record and a signature. */
 const ADDITIONALS_MAX = 2
 /** Maximum response over UDP without EDNS. */
-const PLAIN_BYTES_MAX = 512
+export const PLAIN_BYTES_MAX = 512
 /** Maximum response over UDP with EDNS. Networks may fragment larger ones, and attackers could amplify more traffic. */
-const EDNS_BYTES_MAX = 1232
+export const EDNS_BYTES_MAX = 1232
 
 const RESPONSE_FLAG = 0x8000
 const OPCODE = 0x7800

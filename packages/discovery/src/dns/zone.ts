@@ -9,7 +9,7 @@ import { recordsOf, TTL_SECONDS } from './records.ts'
 import { Rotation } from './rotation.ts'
 
 /** Maximum records per answer over TCP. */
-const RECORDS_MAX = 256
+export const RECORDS_MAX = 256
 /** Least size of a record of each type with its compressed name. */
 const RECORD_BYTES = { A: 16, AAAA: 28, SRV: 21, TXT: 64 } as const
 

@@ -24,9 +24,9 @@ const CHANGES: ReadonlySet<string> = new Set(['registered', 'updated', 'active']
 /** Transitions read for one request. Takes about 2 ms. */
 const CHANGES_MAX = 10_000
 /** Names read between two iterations of the event loop, and for one response. */
-const READ = { page: 100, max: 2_000 } as const
+export const READ = { page: 100, max: 2_000 } as const
 /** A page ends early at this length. One `server_json` can have 256 KiB. */
-const PAGE_CHARS_MAX = 2 * 1024 * 1024
+export const PAGE_CHARS_MAX = 2 * 1024 * 1024
 
 export interface ListRequest {
   readonly search: string

@@ -8,8 +8,8 @@ import type { ToolList } from '@rollcall/protocol'
 import { ModelError } from '../model-error.ts'
 import type { Layout, Methods, ModelPlace, Reply, Request } from './messages.ts'
 
-const QUERIES_MAX = 32
-const QUERY_MS_MAX = 500
+export const QUERIES_MAX = 32
+export const QUERY_MS_MAX = 500
 /** After this time without an answer, the process counts as hung. A long list has no such limit, but queries pass it. */
 const HUNG_MS: Partial<Record<keyof Methods, number>> = { load: 600_000, compare: 60_000 }
 const OUTPUT_CHARS_MAX = 1_000

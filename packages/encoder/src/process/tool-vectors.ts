@@ -7,7 +7,7 @@ import type { VectorFile } from './vector-file.ts'
 import { VectorTable } from './vector-table.ts'
 
 /** The time grows with the tokens, and a query can have to wait for one tool. */
-const TOKENS_MAX = { tool: 128, query: 64 } as const
+export const TOKENS_MAX = { tool: 128, query: 64 } as const
 const CHARS_MAX = 700
 
 /** It lacks the name of the service, which words find well. So all services with this tool share one vector. */

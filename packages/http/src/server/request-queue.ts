@@ -29,7 +29,7 @@ const ACCEPTING_MS = 25
 /** If they have, requests get this long before it may happen again. Clients that connect for each request would otherwise starve them. */
 const SERVING_MS = 12
 /** Reads are rejected if the next request has waited for longer than this, and all of them if it has waited twice as long. */
-const LONG_MS = 500
+export const LONG_MS = 500
 /** No request is rejected while at most this many wait. So few are late after a pause or slow work, and rejecting would save little. */
 const FEW = 32
 /** A sudden flood fills a line before its first request is late. */

@@ -6,7 +6,7 @@ const DAY_MS = 86_400_000
 /** A token that this node has not seen for so long was probably replaced. */
 const IN_USE_MS = DAY_MS
 const NAMED_MAX = 20
-const MINTED_SHARE = 0.8
+export const MINTED_SHARE = 0.8
 const ADMIN_EXPIRES = 'an admin token is in use and expires soon; `rollcall token list --cluster` shows which one'
 
 export class TokenUse {

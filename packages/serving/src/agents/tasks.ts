@@ -25,7 +25,7 @@ import type { Report } from './report.ts'
 import { AgentTask, type TaskInit, type Wait } from './task.ts'
 import { TaskMemory } from './task-memory.ts'
 
-const LIMITS = { tasks: 10_000, tasksOfCaller: 5_000, requests: 2_000, requestsOfCaller: 1_000 }
+export const LIMITS = { tasks: 10_000, tasksOfCaller: 5_000, requests: 2_000, requestsOfCaller: 1_000 }
 /** An open task that nobody has asked for in this time can make room for another. */
 const IDLE_MS = 3_600_000
 const CANCEL_MS = 10_000

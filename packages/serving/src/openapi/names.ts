@@ -1,7 +1,7 @@
 /** Names of tools and of their arguments, in the form that the strictest providers of models accept. */
 import { hash } from 'node:crypto'
 
-const CHARS_MAX = 64
+export const CHARS_MAX = 64
 const HASH_CHARS = 8
 
 /** @param source what tells it from other things that would get this name. */

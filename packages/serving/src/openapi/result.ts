@@ -8,7 +8,7 @@ import { isJsonType, isTextType } from './operation.ts'
 /** It says that the request has run, and where its outcome is. */
 const SEE_OTHER = 303
 /** The result has the body twice, and once with escapes. */
-const STRUCTURED_BYTES_MAX = MESSAGE_BYTES_MAX / 4
+export const STRUCTURED_BYTES_MAX = MESSAGE_BYTES_MAX / 4
 
 export const resultOf: Api['resultOf'] = ({ status, headers, bytes }, clean) => {
   const contentType = headers.get('content-type') ?? ''

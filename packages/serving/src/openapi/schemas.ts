@@ -7,7 +7,7 @@ import { plainName, withHash } from './names.ts'
 import { DocumentError, listIn, referredBy, resolved } from './references.ts'
 
 /** Keeps one operation from taking the room of all others in a record. */
-const SCHEMA_CHARS_MAX = 256 * 1024
+export const SCHEMA_CHARS_MAX = 256 * 1024
 const TYPES = ['array', 'boolean', 'integer', 'null', 'number', 'object', 'string']
 const COMPONENT = /^#\/components\/schemas\/([\w-]{1,64})$/
 

@@ -10,9 +10,9 @@ import type { SessionBasis, SessionEnd, SessionEvent, SessionState } from './sta
 const RECENT_MS = 60_000
 /** A client whose stream has broken opens it again within this time. */
 const RECONNECT_MS = 5_000
-const LIMITS = { sessions: 1_000, processes: 32 }
+export const LIMITS = { sessions: 1_000, processes: 32 }
 /** Of those limits: the most that one caller gets, and the share above which its sessions are the first to make room. */
-const SHARE = { most: 3 / 4, fair: 1 / 4 }
+export const SHARE = { most: 3 / 4, fair: 1 / 4 }
 const ENDS_MAX = 10_000
 
 export class SessionPool {

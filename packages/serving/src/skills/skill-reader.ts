@@ -31,7 +31,7 @@ const RETRY_MS = 60_000
 const FRESH_MS = 10_000
 const PAGES_MAX = 1_000
 /** Limits of the texts that one review shows. */
-const TEXT_BYTES = { ofFile: 256 * 1024, ofAll: 1024 * 1024 } as const
+export const TEXT_BYTES = { ofFile: 256 * 1024, ofAll: 1024 * 1024 } as const
 
 type Ask = (method: string, params: JsonObject) => Promise<JsonObject | undefined>
 

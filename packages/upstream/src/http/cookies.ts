@@ -5,9 +5,9 @@ import type { ResponseHead } from '../types.ts'
 /** By their names in lowercase. */
 type SentHeaders = Record<string, string>
 
-const COOKIES_MAX = 100
+export const COOKIES_MAX = 100
 /** The limit of browsers. */
-const COOKIE_CHARS_MAX = 4_096
+export const COOKIE_CHARS_MAX = 4_096
 
 export class RedirectCookies {
   #jar: CookieJar | undefined

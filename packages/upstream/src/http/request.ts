@@ -27,7 +27,7 @@ export interface HttpRequest {
   readonly tls?: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUnauthorized' | 'servername'>
 }
 
-const HEADER_BYTES_MAX = 256 * 1024
+export const HEADER_BYTES_MAX = 256 * 1024
 /** Long enough for the requests of one reading, and shorter than servers keep an idle connection. */
 const POOL = { keepAlive: true, timeout: 1_000 }
 const [plainPool, securePool] = [new HttpAgent(POOL), new HttpsAgent(POOL)]

@@ -23,7 +23,7 @@ export interface ChildInit {
   readonly keepsDaemons?: boolean
 }
 
-const KILL_AFTER_MS = 10_000
+export const KILL_AFTER_MS = 10_000
 /** A process in a system call that hangs survives even SIGKILL. */
 const GIVE_UP_AFTER_MS = 12_000
 const POLL_MS = 50

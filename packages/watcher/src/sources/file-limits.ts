@@ -1,4 +1,4 @@
-/** Limits for the file of a watcher and for the files that `import` reads. docs/fleet.md states them. */
+/** Limits for the file of a watcher and for the files that `import` reads. docs/limits.md states them. */
 
 import { damageIn } from '@rollcall/protocol'
 

@@ -12,7 +12,7 @@ import { parseServices, readLargeText } from './services-file.ts'
 
 const POLL_MS = 500
 /** The first half of a file is often valid. A version that looks like one must stay this long. */
-const DOUBT_MS = 3_000
+export const DOUBT_MS = 3_000
 
 interface Version {
   readonly text: string

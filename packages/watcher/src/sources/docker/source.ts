@@ -13,7 +13,7 @@ import { Lives } from './lives.ts'
 const LIST_MS = 15_000
 const GATHER_MS = 200
 /** Time for which the entry of a removed container waits for a replacement. */
-const GRACE_MS = 30_000
+export const GRACE_MS = 30_000
 const RECONNECT = { baseMs: 500, capMs: 5_000 }
 
 /** While the engine does not answer, the last targets stay. */
