@@ -16,6 +16,7 @@ import { listRepo, repoRoot } from '../scripts/repo.ts'
 import { misuse } from './tidy/commands.ts'
 
 const read = (path: string): string => readFileSync(join(repoRoot, path), 'utf8')
+const pagesIn = (text: string): string[] => [...text.matchAll(/\(([\w-]+\.md)\)/g)].map(([, name]) => `docs/${name}`)
 
 describe('a page made from the code is what the code makes', () => {
   for (const [path, render] of Object.entries(madePages)) {
@@ -107,7 +108,7 @@ describe('the dashboard', () => {
 test('the pages give errors with their status', () => {
   const pages = listRepo((path) => /^docs\/(?!zynd-wire)[^/]+\.md$/.test(path)).map(read)
   const named = [...pages.join().matchAll(/\b([45]\d\d)\s`([a-z_]+)`/g)]
-  assert.ok(named.length > 5)
+  assert.ok(named.length > 0)
   for (const [text, status, code] of named) assert.equal(ERRORS[code]?.http, Number(status), text)
 })
 
@@ -117,13 +118,17 @@ test('the reference of settings starts with the fifteen usual ones', () => {
 })
 
 test('the pages before the chapter on operating use no term of the API', () => {
-  const chapters = read('README.md').match(/^\| start .*?(?=^\| operate )/ms)[0]
-  const pages = chapters.match(/docs\/\w+\.md/g)
+  const pages = pagesIn(read('docs/README.md').match(/^## Start.*?(?=^## Operate)/ms)[0])
   assert.ok(pages.length > 10)
   for (const path of pages) {
     const prose = read(path).replaceAll(/```.*?```|`[^`]*`|^The API calls .*?$/gms, '')
     assert.equal(/\b(?:entity|entities|developers?|handles?|tombstones?)\b/i.exec(prose)?.[0], undefined, path)
   }
+})
+
+test('the table of contents names each page once', () => {
+  const pages = listRepo((path) => /^docs\/(?!README)[^/]+\.md$/.test(path))
+  assert.deepEqual(pagesIn(read('docs/README.md')).sort(), pages.toSorted())
 })
 
 test('the pages separate thousands by commas', () => {

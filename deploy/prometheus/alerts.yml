@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} agents became silent within 15 minutes."
           action: Look for a common cause, such as a proxy that closes connections. `rollcall doctor` checks one agent.
-          runbook: docs/runbooks.md#an-agent-is-not-active
+          runbook: docs/runbooks.md#an-instance-is-not-healthy
 
       - alert: RollcallAgentsSuspect
         # Agents reconnect within seconds after the restart of a node. The others are suspect until the threshold.
@@ -131,4 +131,4 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} agents have lost their connection and do not reconnect."
           action: Look for a common cause, such as a failed machine or proxy. `rollcall doctor` checks one agent.
-          runbook: docs/runbooks.md#an-agent-is-not-active
+          runbook: docs/runbooks.md#an-instance-is-not-healthy

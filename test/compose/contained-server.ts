@@ -1,4 +1,4 @@
-/** Follows "Run a local server in a container" of docs/calls.md, with a server that reads any file and never ends by itself. */
+/** Follows "Run a local server in a container" of docs/offer.md, with a server that reads any file and never ends by itself. */
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { load } from 'js-yaml'
@@ -22,7 +22,7 @@ readline.createInterface(process.stdin).on('line', (line) => {
 })`
 
 const entryOfGuide = (folder, label) => {
-  const guide = readFileSync(new URL('../../docs/calls.md', import.meta.url), 'utf8')
+  const guide = readFileSync(new URL('../../docs/offer.md', import.meta.url), 'utf8')
   const [, yaml] = /### Run a local server in a container.*?```yaml(.*?)```/s.exec(guide)
   const [entry] = load(yaml.replace('/srv/notes', folder)).services
   const image = ['--label', label, '--network=none', '--entrypoint=node', BASE_IMAGE, '-e', SERVER]

@@ -88,15 +88,15 @@ const node = operator.startShell(blocksOf('company', 'Run it')[0])
 await isReady()
 
 test('a team offers a server', async () => {
-  const [mint, exports] = blocksOf('calls', '1. Get a token')
+  const [mint, exports] = blocksOf('offer', '1. Get a token')
   save(team, 'payments.token', /rcc_\S+/.exec(await follow(operator, mint))[0])
   for (const line of (await follow(team, `${exports}env | grep ^ROLLCALL_`)).split('\n')) team.set(...line.split('='))
-  save(team, 'ledger.yaml', blocksOf('calls', '2. Describe')[0])
-  team.startShell(blocksOf('calls', '3. Start')[0])
+  save(team, 'ledger.yaml', blocksOf('offer', '2. Describe')[0])
+  team.startShell(blocksOf('offer', '3. Start')[0])
   await eventually('the service', async () => /^calls +callable/m.test(await team.shell('rollcall info ledger')))
-  assert.match(await follow(team, blocksOf('calls', '4. Check')[0]), /healthy.*list_invoices.*done/s)
+  assert.match(await follow(team, blocksOf('offer', '4. Check')[0]), /healthy.*list_invoices.*done/s)
   await operator.shell('rollcall team create support --data ./data')
-  await follow(team, blocksOf('calls', '5. Let others')[0])
+  await follow(team, blocksOf('offer', '5. Let others')[0])
   assert.match(await follow(operator, blocksOf('credentials', 'Which')[0]), /payments\/ledger +healthy/)
 })
 
@@ -109,11 +109,8 @@ test('a developer connects an editor, and can call only what the team has allowe
   assert.equal(entry, shown.join('\n'))
   assert.ok((await developer.shell('rollcall whoami')).includes(url))
   assert.match(await developer.shell(`rollcall connect codex --registry ${url}/tools 2>&1`), /leave out a path/)
-  assert.match(await follow(developer, blocksOf('mcp', '4. Check')[0]), /payments\/ledger:list_invoices.*callable/s)
-  assert.match(
-    await follow(developer, blocksOf('mcp', '5. Make')[0]),
-    /desk-2 .* called payments\/ledger:list_invoices/,
-  )
+  assert.match(await follow(developer, blocksOf('mcp', '4. Make')[0]), /payments\/ledger:list_invoices.*callable.*done/s)
+  assert.match(await developer.shell('rollcall audit log --calls'), /desk-2 .* called payments\/ledger:list_invoices/)
 
   for (const heading of ['3. Add', 'Connect to one']) await follow(developer, blocksOf('mcp', heading)[0])
   const { mcp_servers: entries } = parse(readFileSync(join(developer.folder, '.codex/config.toml'), 'utf8'))
@@ -126,7 +123,7 @@ test('a developer connects an editor, and can call only what the team has allowe
     (await own.client.listTools()).tools.map(({ name }) => name),
     ['list_invoices'],
   )
-  assert.match(await follow(team, blocksOf('calls', 'Who called')[0]), /desk-2/)
+  assert.match(await follow(team, blocksOf('audit', 'Who called')[0]), /desk-2/)
 })
 
 test('a team offers the chosen operations of an HTTP API', async (t) => {
@@ -142,7 +139,7 @@ test('a team offers the chosen operations of an HTTP API', async (t) => {
 const skip = spawnSync('rsyslogd', ['-v']).status !== 0 && 'rsyslog is not installed'
 
 test('rsyslog sends the calls to a collector, also those from while it was down', { skip }, async (t) => {
-  const [settings, start, rules] = blocksOf('recipes', 'Send the call log')
+  const [settings, start, rules] = blocksOf('audit', 'Send the call log')
   await stop(node)
   save(operator, 'node.toml', settings)
   operator.startShell(start)

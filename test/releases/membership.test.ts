@@ -116,7 +116,7 @@ test('C4: nodes with peers stop, and the steps that they print form the cluster'
 
 test('C4: the step of the manual turns the file of mesh.psk_file into the same cluster key', async (t) => {
   const { folder, start, refusal } = firstRelease(t)
-  const manual = readFileSync(join(repoRoot, 'docs/upgrading.md'), 'utf8')
+  const manual = readFileSync(join(repoRoot, 'CHANGELOG.md'), 'utf8')
   const step = printed(manual, /^```sh\n(node -e .*?)^```$/ms)
   const converted = (name: string, text: string): string => {
     mkdirSync(join(folder, name))

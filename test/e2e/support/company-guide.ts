@@ -7,7 +7,7 @@ import { repoRoot } from '../../../scripts/repo.ts'
 import { COMPANY_PAGE, type Machine } from './guide.ts'
 import { until } from './wait.ts'
 
-export const SECTIONS = [COMPANY_PAGE, 'docs/credentials.md']
+export const SECTIONS = [COMPANY_PAGE, 'docs/credentials.md', 'docs/audit.md']
   .flatMap((page) =>
     readFileSync(join(repoRoot, page), 'utf8')
       .split(/^###? /m)

@@ -10,8 +10,9 @@ import { readRepo, repoRoot } from '../../../scripts/repo.ts'
 /** Has a test of its own, which runs whole blocks. */
 export const COMPANY_PAGE = 'docs/company.md'
 
-export const PAGE = readRepo((path) => /^docs\/(?:operating|deploy|runbooks)\.md$/.test(path))
-  .map(({ text }) => text)
+export const PAGE = readRepo((path) => /^docs\/(?:operating|deploy|runbooks|zynd)\.md$/.test(path))
+  // The other commands of Zynd's page need its SDKs, and have their tests in test/zynd.
+  .map(({ path, text }) => (path.endsWith('zynd.md') ? text.slice(text.indexOf('## Move from AgentDNS')) : text))
   .join('\n')
 
 /** Lines in code blocks that call `rollcall` on the machine of the reader, without their comments. */
