@@ -427,8 +427,9 @@ export class AgentTask {
 
   /** Closes a stream that stays silent although the agent has finished, or is gone. */
   async #checkStream(signal: AbortSignal): Promise<void> {
-    // By A2A, a plain message is a whole answer, and its SDKs read no further. So only the pause below waits for more.
-    if (!this.#turn.isOneMessage && performance.now() - this.#heardMs < QUIET_MS) return
+    // By A2A, a plain message without a task is a whole answer, and its SDKs read no further. So only the pause below waits for more.
+    const isWhole = this.#turn.isOneMessage && !this.isNamed
+    if (!isWhole && performance.now() - this.#heardMs < QUIET_MS) return
     const [turn, checkedMs] = [this.#turn, performance.now()]
     this.#heardMs = checkedMs
     const [read] = await Promise.allSettled([this.isNamed ? this.#read(signal) : undefined])
