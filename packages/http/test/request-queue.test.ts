@@ -11,6 +11,17 @@ import { CALLER_HEADER, statementWriter } from '../src/access/forwarded-caller.t
 import { type RequestKind, RequestQueue } from '../src/server/request-queue.ts'
 
 describe('the request queue', () => {
+  test('lets a limited crowd of upgrades wait, for which it rejects no request', () => {
+    const clock = new ManualClock()
+    const queue = new RequestQueue(clock)
+    const entered = Array.from({ length: 10_010 }, () => queue.enterUpgrade(() => undefined))
+    // The first one has run at once.
+    assert.equal(entered.indexOf(false), 10_001)
+    queue.enter('reader', () => undefined)
+    clock.advance(2_000)
+    assert.deepEqual([queue.rejects('reader', 'reads'), queue.rejects('other', 'writes')], [false, false])
+  })
+
   test('runs requests in the order of arrival, for a few milliseconds per iteration of the event loop', async () => {
     const clock = new ManualClock()
     const queue = new RequestQueue(clock)

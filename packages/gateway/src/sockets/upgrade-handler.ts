@@ -41,12 +41,6 @@ import { ZyndSocket } from './zynd-socket.ts'
 
 /** Time limit for the client's close frame, milliseconds. */
 const CLOSE_TIMEOUT_MS = 5_000
-/**
- * All upgrades wait in one line of the request queue. When a node dies, thousands of its instances arrive here at once, and with a
- * line for each address, any other request would wait for all of them.
- */
-const UPGRADES = 'upgrades'
-
 interface UpgradeContext
   extends GatewayContext,
     Pick<Transport, 'unread' | 'queue'>,
@@ -137,9 +131,11 @@ export class UpgradeHandler {
     if (this.#context.isStopping()) return fail('node_not_ready', 'the node is stopping')
     const waitSeconds = limits.reads.take(limitKeyOf(caller.address))
     if (waitSeconds > 0) return this.#countRejected(rateLimited('too many requests from your address', waitSeconds))
-    await new Promise<void>((resolve) => this.#context.queue.enter(UPGRADES, resolve))
     const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
     if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
+    const turn = Promise.withResolvers<void>()
+    if (!this.#context.queue.enterUpgrade(turn.resolve)) return fail('overloaded', 'too many sockets wait at this node')
+    await turn.promise
     const principal = await authenticator.principalOf(request)
     const arrival = { raw: request, principal, forwarded: undefined }
     const denial = routeDenial(this.#context, arrival, declared)

@@ -35,6 +35,11 @@ const FEW = 32
 /** A sudden flood fills a line before its first request is late. */
 const CROWDED = 500
 const WAITING_MAX = 10_000
+/**
+ * The one line of all WebSocket upgrades. When a node dies, thousands of its instances arrive here at once, and with a line for each
+ * address, any other request would wait for all of them.
+ */
+const UPGRADES = 'upgrades'
 
 export type RequestKind = 'reads' | 'writes'
 
@@ -84,23 +89,36 @@ export class RequestQueue {
     run()
   }
 
+  /** Like `enter`, for an upgrade. Returns false if too many wait. */
+  enterUpgrade(run: () => void): boolean {
+    if (this.#lengthOf(UPGRADES) >= WAITING_MAX) return false
+    this.enter(UPGRADES, run)
+    return true
+  }
+
   /** Puts off the next turn, because more connections may be waiting behind the one that was just accepted. */
   noteConnection(): void {
     this.#hasAccepted = true
   }
 
   isCrowded(caller: string): boolean {
-    return (this.#lines.get(caller)?.waiting.length ?? 0) >= CROWDED
+    return this.#lengthOf(caller) >= CROWDED
+  }
+
+  #lengthOf(caller: string): number {
+    return this.#lines.get(caller)?.waiting.length ?? 0
   }
 
   /** Returns true if a new request of this caller must be rejected. Writes are rejected only when no read is left. */
   rejects(caller: string, kind: RequestKind): boolean {
-    if (this.#waitingCount <= FEW) return false
+    // Upgrades take only the turns of one caller, however many wait.
+    const requests = this.#waitingCount - this.#lengthOf(UPGRADES)
+    if (requests <= FEW) return false
     const own = this.#lines.get(caller)?.waiting
     // A caller without a line waits as long as the next line has.
     const first = own?.[0] ?? this.#order[0]
     if (first === undefined) return false
-    if ((own === undefined ? this.#lines.size : this.#waitingCount) >= WAITING_MAX) return true
+    if ((own === undefined ? this.#lines.size : requests) >= WAITING_MAX) return true
     const level = (this.#clock.monotonicMs() - first.sinceMs) / LONG_MS - (kind === 'reads' ? 1 : 2)
     if (level <= 0) return false
     this.#due[kind] += Math.min(1, level)
