@@ -27,8 +27,10 @@ const REVIEW_MS = 600_000
 const FILTERED_AT_ONCE = 10_000
 /** Ranking this many takes about half a second. */
 const LARGE_ENTITIES = 20_000
-/** Changes that a request may have to wait for, and that one tick may bring in a registry that is calm. */
+/** Changes that a request may have to wait for. */
 const FEW_CHANGES = 500
+/** With more changes between two ticks, a burst is under way, and ranking would only slow it down. */
+const CALM_CHANGES = 500
 
 const keyOf = (head: Claimant): string => impliedKeyOf(head) + (head.kind === 'service' ? '' : '\n')
 
@@ -40,7 +42,7 @@ export class Ranking {
   #ranks: Ranks | undefined
   #queue: Promise<unknown> = Promise.resolve()
   #reviewedMs = 0
-  /** At the last tick. It moves with each burst of registrations or transitions. */
+  /** Entities and waiting changes at the last tick. Registrations raise the first number, and transitions the second. */
   #activity = 0
   #isPreparing = false
 
@@ -64,14 +66,26 @@ export class Ranking {
 
   /** Does the work that the next request would otherwise wait for. */
   prepare(): void {
-    const [{ size }, before] = [this.#state.entities, this.#activity]
-    this.#activity = size + this.#changed.size
-    const isDue = size >= LARGE_ENTITIES && (this.#ranks === undefined || this.#changed.size > FEW_CHANGES)
-    if (!isDue || this.#isPreparing || Math.abs(this.#activity - before) > FEW_CHANGES) return
+    const { size } = this.#state.entities
+    const activity = size + this.#changed.size
+    const isCalm = Math.abs(activity - this.#activity) <= CALM_CHANGES
+    this.#activity = activity
+    const isBehind = this.#ranks === undefined || this.#changed.size > FEW_CHANGES || this.#isReviewDue()
+    if (size < LARGE_ENTITIES || !isBehind || !isCalm || this.#isPreparing) return
     this.#isPreparing = true
-    void this.#current().finally(() => {
-      this.#isPreparing = false
-    })
+    this.#current().then(
+      () => {
+        this.#isPreparing = false
+      },
+      // It is not tried again here. The next request ranks anew, and reports the error.
+      () => {
+        this.#ranks = undefined
+      },
+    )
+  }
+
+  #isReviewDue(): boolean {
+    return this.#clock.monotonicMs() - this.#reviewedMs > REVIEW_MS
   }
 
   #current(): Promise<Ranks> {
@@ -118,7 +132,7 @@ export class Ranking {
     const changed = [...this.#changed.values()]
     this.#changed.clear()
     await inSlices(this.#clock, changed, place)
-    if (nowMs - this.#reviewedMs > REVIEW_MS) {
+    if (this.#isReviewDue()) {
       this.#reviewedMs = nowMs
       // Its first slice runs at once, and the answer does not wait for the others.
       void inSlices(this.#clock, ranks.stopped.slice(0, ranks.stopped.size), place)
