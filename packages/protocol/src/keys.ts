@@ -30,11 +30,21 @@ export const parseSignature = (text: string): Uint8Array | undefined => parse(te
 // The libp2p peer id of an Ed25519 key is the identity multihash of its protobuf encoding (libp2p specs, peer-ids).
 const PEER_ID_HEADER = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20)
 
-/** Extracts the 32-byte public key from a node id. */
-export const nodePublicKey = (node: NodeId): Uint8Array => base58.decode(node).subarray(PEER_ID_HEADER.length)
-
 /** Maximum number of kept ids, well above the size of a cluster. */
 const KEPT_IDS_MAX = 1_024
+/** Each stored heartbeat has the key of its node, and base58 is slow. */
+const keptKeys = new Map<NodeId, Uint8Array>()
+
+/** Extracts the 32-byte public key from a node id. Callers share the result, and must not change it. */
+export const nodePublicKey = (node: NodeId): Uint8Array => {
+  const kept = keptKeys.get(node)
+  if (kept !== undefined) return kept
+  const publicKey = base58.decode(node).slice(PEER_ID_HEADER.length)
+  if (keptKeys.size >= KEPT_IDS_MAX) keptKeys.clear()
+  keptKeys.set(node, publicKey)
+  return publicKey
+}
+
 /** Ids by the first four bytes of their keys. Heartbeats name their node, and base58 takes as long as reading the rest of them. */
 const keptIds = new Map<number, { readonly publicKey: Uint8Array; readonly id: NodeId }>()
 

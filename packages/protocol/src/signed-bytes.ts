@@ -35,17 +35,23 @@ export const DOMAINS = {
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 
+/** Such a text is copied without an array of its own. Each heartbeat has six. */
+const SHORT_ASCII = /^[ -~]{0,64}$/
+
 /**
  * Returns the bytes to sign (G2): the domain, then each part, each preceded by its length as a big-endian u32. The
  * lengths make the layout injective. The domain prevents the reuse of a signature for another purpose.
  */
 export const signedBytes = (domain: Domain, ...parts: readonly (string | Uint8Array)[]): Uint8Array => {
-  const chunks = [domain, ...parts].map((part) => (typeof part === 'string' ? utf8(part) : part))
+  const chunks = [domain, ...parts].map((part) =>
+    typeof part === 'string' && !SHORT_ASCII.test(part) ? utf8(part) : part,
+  )
   const out = new Uint8Array(chunks.reduce((sum, chunk) => sum + 4 + chunk.length, 0))
   let at = 0
   for (const chunk of chunks) {
     for (let byte = 0; byte < 4; byte++) out[at + byte] = chunk.length >>> (24 - 8 * byte)
-    out.set(chunk, at + 4)
+    if (typeof chunk !== 'string') out.set(chunk, at + 4)
+    else for (let i = 0; i < chunk.length; i++) out[at + 4 + i] = chunk.charCodeAt(i)
     at += 4 + chunk.length
   }
   return out

@@ -32,3 +32,12 @@ test('G2: different lists of parts have different signed bytes', async () => {
     cases(100),
   )
 })
+
+test('a text is signed as its UTF-8, whatever its length and characters', async () => {
+  const text = fc.oneof(fc.string({ maxLength: 80, size: 'max' }), fc.string({ unit: 'binary' }))
+  await fc.assert(
+    fc.property(text, (part) =>
+      assert.deepEqual(signedBytes('rollcall/beat/1', part), signedBytes('rollcall/beat/1', utf8(part))),
+    ),
+  )
+})
