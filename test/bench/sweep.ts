@@ -13,6 +13,7 @@ import { askRoutes, timeClients, timeTools } from './sweep/requests.ts'
 import { startStage } from './sweep/stage.ts'
 
 const GROWTH = 10
+const AS_ITS_JOB = { is: 'at most', value: GROWTH }
 
 /** Resolves with the CPU time of each row: the median of the rounds, in each of which a route counts with its slowest request. */
 const timeAll = async (program, size, rounds) => {
@@ -33,6 +34,7 @@ const timeAll = async (program, size, rounds) => {
     await askRoutes(stage, meter)
     await timePages(stage, meter, browser, note)
   }
+  assert.deepEqual([...meter.broken], [])
   return new Map([...samples].map(([name, times]) => [name, quantile(times.flat(), 0.5)]))
 }
 
@@ -46,12 +48,14 @@ export const sweep = {
       const [usual, large] = [await timeAll(program, 1, rounds), await timeAll(program, GROWTH, rounds)]
       for (const [name, where] of Object.entries(COMMANDS_ELSEWHERE)) say(`not timed: rollcall ${name} (${where})`)
       for (const { name } of ROUTES) if (!large.has(name)) say(`not timed: ${name}`)
-      return [...large]
-        .sort(([, one], [, other]) => other - one)
-        .map(([what, value]) => ({
-          what,
-          value,
-          unit: `ms, ${(value / usual.get(what)).toFixed(1).padStart(4)} × the usual`,
-        }))
+      const rows = [...large].map(([what, value]) => ({ what, value, growth: value / usual.get(what) }))
+      const slowest = rows
+        .toSorted((one, other) => other.value - one.value)
+        .map(({ what, value, growth }) => ({ what, value, unit: `ms, ${growth.toFixed(1).padStart(4)} × the usual` }))
+      const steepest = rows
+        .toSorted((one, other) => other.growth - one.growth)
+        .slice(0, 5)
+        .map(({ what, growth }) => ({ what: `growth of ${what}`, value: growth, unit: '×', goal: AS_ITS_JOB }))
+      return [...steepest, ...slowest]
     }),
 }

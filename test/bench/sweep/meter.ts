@@ -31,6 +31,7 @@ const cpuMsOf = (pid) =>
 /** @param note gets the name of a route and its CPU time, for each answer that is no error. */
 export const startMeter = async (node, watcherPid, note) => {
   let [queue, totalMs] = [Promise.resolve(), 0]
+  const broken = new Set()
   const pass = async (request, response) => {
     const { method, url, headers } = request
     await node.look()
@@ -46,6 +47,7 @@ export const startMeter = async (node, watcherPid, note) => {
     const ms = (await node.look()).cpuMs + Math.max(0, cpuMsOf(watcherPid) - watcherMs)
     totalMs += ms
     const route = ROUTES.find((one) => one.method === method && one.pattern.test(url))
+    if (answer.statusCode === 500) broken.add(`${method} ${url}`)
     if (route !== undefined && answer.statusCode < 400) note(route.name, ms)
   }
   const server = createServer((request, response) => {
@@ -62,6 +64,8 @@ export const startMeter = async (node, watcherPid, note) => {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {
     url: `http://127.0.0.1:${server.address().port}`,
+    /** Requests that have met an internal error. */
+    broken,
     /** Resolves with the CPU time of the requests of `work`, and of what it returns as its own. */
     async during(work) {
       await queue
