@@ -62,6 +62,16 @@ test('a backup round-trips for any chunk size', async () => {
   )
 })
 
+test('a backup of many chunks round-trips, also with a row that is larger than one', async () => {
+  const rowOf = (at) => new Uint8Array(at === 150 ? 200_000 : 1_000).fill(at)
+  const pairs = Array.from({ length: 300 }, (_, at) => ['entry', utf8(`key ${at}`), rowOf(at)])
+  const [, ...rows] = await read(await bytesOf(pairs), 50_000)
+  assert.deepEqual(
+    rows.map(({ pair }) => pair),
+    pairs,
+  )
+})
+
 test('a truncated, modified or extended backup is rejected at any position', async () => {
   const whole = await bytesOf(PAIRS, SEED)
   for (let at = 0; at < whole.length; at++) {

@@ -90,7 +90,8 @@ export async function* encodeBackup({
     yield hashed(waiting.splice(0))
     waitingBytes = 0
   }
-  yield Buffer.concat([hashed(waiting), frame(KINDS.end, hash.digest())])
+  const rest = hashed(waiting)
+  yield Buffer.concat([rest, frame(KINDS.end, hash.digest())])
 }
 
 const frame = (kind: number, ...parts: readonly Uint8Array[]): Uint8Array => {
