@@ -106,10 +106,13 @@ test('a developer connects an editor, and can call only what the team has allowe
   developer.set('ROLLCALL_TOKEN', token)
   const [command, ...shown] = blocksOf('mcp', 'Without the command')[0].trim().split('\n')
   const entry = await developer.shell(`${command.slice('$ '.length)} 2>&1`)
-  assert.equal(entry, shown.join('\n'))
+  assert.ok(entry.startsWith(shown.join('\n').replace(/…$/, '')), entry)
   assert.ok((await developer.shell('rollcall whoami')).includes(url))
   assert.match(await developer.shell(`rollcall connect codex --registry ${url}/tools 2>&1`), /leave out a path/)
-  assert.match(await follow(developer, blocksOf('mcp', '4. Make')[0]), /payments\/ledger:list_invoices.*callable.*done/s)
+  assert.match(
+    await follow(developer, blocksOf('mcp', '4. Make')[0]),
+    /payments\/ledger:list_invoices.*callable.*done/s,
+  )
   assert.match(await developer.shell('rollcall audit log --calls'), /desk-2 .* called payments\/ledger:list_invoices/)
 
   for (const heading of ['3. Add', 'Connect to one']) await follow(developer, blocksOf('mcp', heading)[0])

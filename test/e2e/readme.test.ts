@@ -1,64 +1,58 @@
-/** Runs the commands of README.md in a shell, in their order. Only the ports differ. */
+/** Runs the commands and the agent of README.md, in their order. Only the ports differ. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import type { Service } from '@rollcall/client'
-import type { Running } from '../../packages/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
-import { newServer, serve } from '../clients/support/mcp-servers.ts'
+import { installPackage } from './support/example-agent.ts'
 import { freePortRange } from './support/free-port.ts'
 import { Machine } from './support/guide.ts'
 import { stretched, until } from './support/wait.ts'
 
 const WAIT_MS = 60_000
 
-const COMMANDS = (readFileSync(join(repoRoot, 'README.md'), 'utf8').match(/^(?:\w+=\w+ )?npx rollcall .*/gm) ?? []).map(
-  (line) => line.replace('npx ', '').replace(/ +#.*/, ''),
-)
-
-test('the commands of the README work in a row beside the demo, and leave every service healthy', async (t) => {
+test('the agent of the README is found at another node until it is killed, and the demo answers a call', async (t) => {
   const port = await freePortRange(6)
-  const registry = `http://127.0.0.1:${port}`
-  const machine = new Machine({ ROLLCALL_REGISTRY_URL: registry })
-  const own = await serve({ '/mcp': newServer('tides').route })
-  const [dev = '', ...commands] = COMMANDS
+  const [first, third] = [port, port + 2].map((one) => `http://127.0.0.1:${one}`)
+  const readme = readFileSync(join(repoRoot, 'README.md'), 'utf8')
+    .replaceAll('http://127.0.0.1:8081', first)
+    .replaceAll('http://127.0.0.1:8083', third)
+  const [dev, search, call, ...others] = readme.match(/(?<=^npx )rollcall .*?(?= +#|$)/gm)
+  assert.deepEqual(others, [])
+
+  // The folder is inside the checkout so that module resolution finds the packages.
+  await mkdir(join(repoRoot, '.data'), { recursive: true })
+  const folder = await mkdtemp(join(repoRoot, '.data/readme-'))
+  const machine = new Machine({ ROLLCALL_REGISTRY_URL: first })
   const demo = machine.startShell(`exec ${dev} --http-port ${port} --mesh-port ${port + 3}`)
   t.after(async () => {
     demo.kill('SIGINT')
     await demo.ended
     await machine.clear()
-    own.close()
+    await rm(folder, { recursive: true })
   })
+  await installPackage(folder)
   await demo.printed(/^all 7 servers are registered on all 3 nodes$/m, Math.ceil(stretched(WAIT_MS)))
   assert.match(demo.stdout, /^the servers are still starting.*^all 7 servers/ms)
 
-  const servicesAt = async (url: string): Promise<string[]> => {
-    const { services } = (await (await fetch(`${url}/v1/services?implied=true`)).json()) as { services: Service[] }
-    return services.map(({ name, state }) => `${name} ${state}`).sort()
-  }
-  const healthy = async (): Promise<number> =>
-    (await servicesAt(`http://127.0.0.1:${port + 2}`)).filter((line) => line.endsWith(' healthy')).length
-  const running: Running[] = []
-  let printed = ''
-  for (const command of commands) {
-    const line = command.replace('8000', new URL(own.url).port)
-    if (!line.includes('rollcall run ')) printed = await machine.shell(line)
-    else {
-      const before = await healthy()
-      const run = machine.startShell(line)
-      running.push(run)
-      await until(WAIT_MS, `one more service after ${line}`, async () => run.hasEnded || (await healthy()) > before)
-      assert.ok(!run.hasEnded, `${line}: ${run.stderr}`)
-    }
-    if (line.includes(' search ')) assert.match(printed, /inventory:check_stock/)
-  }
+  writeFileSync(join(folder, 'agent.mjs'), /^```js\n(.*?)^```$/ms.exec(readme)[1])
+  const agent = machine.startShell(`exec '${process.execPath}' '${folder}/agent.mjs'`)
+  await until(WAIT_MS, 'the agent at the third node', async () => /^tides +healthy/m.test(await machine.shell(search)))
+  assert.match(await machine.shell(call), /kettle/)
 
-  assert.match(printed, /kettle/)
-  const names = ['checkout', 'helpdesk', 'inventory', 'returns', 'shipping', 'tides']
-  assert.deepEqual(
-    await servicesAt(registry),
-    names.map((name) => `${name} healthy`),
-  )
-  assert.ok(running.every(({ hasEnded }) => !hasEnded))
+  const stateAt = async (url) => {
+    const { services } = await (await fetch(`${url}/v1/services?implied=true`)).json()
+    return Object.fromEntries(services.map(({ name, state }) => [name, state]))
+  }
+  const shop = {
+    checkout: 'healthy',
+    helpdesk: 'healthy',
+    inventory: 'healthy',
+    returns: 'healthy',
+    shipping: 'healthy',
+  }
+  assert.deepEqual(await stateAt(first), { ...shop, tides: 'healthy' })
+  agent.kill('SIGKILL')
+  await until(WAIT_MS, 'the end of the agent', async () => (await stateAt(third)).tides === 'down')
 })

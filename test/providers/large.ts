@@ -3,7 +3,7 @@
  * the set-up, a mock has the stricter one. The comment on each names its main sources, and the details for which there is none.
  *
  * `service` has what the owner of a service must set. `registry` is present if the provider can be the issuer of a cluster, and has
- * the settings of the node and the options of `rollcall login`. The table in docs/connections.md must agree with both.
+ * the settings of the node and the options of `rollcall login`. docs/connections.md and docs/login.md must agree with them.
  */
 import { hasScope, KNOWN, OAUTH, OPENID, refusal } from './provider.ts'
 

@@ -1,4 +1,4 @@
-/** Format number of a store, in the row `schema_version` of the table `meta`. See docs/upgrading.md. */
+/** Format number of a store, in the row `schema_version` of the table `meta`. See CHANGELOG.md. */
 import { StoreError } from '@rollcall/core'
 import { storedKey } from './keys.ts'
 import type { ByteLevel } from './level-types.ts'

@@ -24,7 +24,8 @@ export const main = async (args: readonly string[]): Promise<number> => {
   // A closed terminal must not end `run` before its goodbye.
   for (const stream of [stdout, stderr]) stream.on('error', () => undefined)
   if (name === 'dev') output?.failure.addEventListener('abort', () => process.emit('SIGTERM', 'SIGTERM'))
-  else if (!outlivesOutput) leaveParserUnoptimized()
+  const isShort = !outlivesOutput && name !== 'dev' && name !== 'watch'
+  if (isShort) leaveParserUnoptimized()
   const exit = await runCommand(args, { stdout: output ?? stdout, stderr, environment }, onStopSignal)
   // An aborted connect to a registry that drops packets would keep the wrapper alive for seconds.
   if (name === 'run') setTimeout(() => process.exit(exit), LINGER_MS).unref()

@@ -1,4 +1,4 @@
-/** Table `inherited`: data of store format 1 that no valid entry can express. See docs/upgrading.md. */
+/** Table `inherited`: data of store format 1 that no valid entry can express. See CHANGELOG.md. */
 import {
   decodeWith,
   type EntityId,
