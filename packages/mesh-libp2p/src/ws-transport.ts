@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { type ListenOptions, Server } from 'node:net'
 import type { CreateListenerOptions, Listener, Transport } from '@libp2p/interface'
 import { ipPortToMultiaddr } from '@libp2p/utils'
 import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
@@ -18,6 +19,7 @@ import { SOCKET_CLOSE_TIMEOUT_MS, SOCKET_FRAME_BYTES_MAX } from './settings.ts'
  * 4. Accepted sockets have no error listener, so six malformed bytes from a stranger end the process.
  * 5. The listener accepts frames of 100 MiB before any handshake. Legitimate frames are at most
  *    `SOCKET_FRAME_BYTES_MAX`.
+ * 6. A listener on `::` refuses IPv4, whereas the node's other listeners take that address for all interfaces.
  *
  * The patches rely on internals. If those change, creating the transport or its listener fails.
  */
@@ -46,6 +48,7 @@ export const webSocketTransport =
     transport.createListener = (listenerOptions: CreateListenerOptions): Listener => {
       const listener = createListener(listenerOptions)
       guardSockets(listener, pending)
+      acceptIpv4Too(listener)
       const settings = serverSettings(listener)
       Reflect.set(settings, 'closeTimeout', SOCKET_CLOSE_TIMEOUT_MS)
       Reflect.set(settings, 'maxPayload', SOCKET_FRAME_BYTES_MAX)
@@ -70,6 +73,13 @@ const guardSockets = (listener: Listener, pending: PendingConnections): void => 
     Reflect.apply(accept, listener, [socket, request])
   }
   Reflect.set(listener, 'onWsServerConnection', guarded)
+}
+
+const acceptIpv4Too = (listener: Listener): void => {
+  const server: unknown = Reflect.get(listener, 'server')
+  if (!(server instanceof Server)) throw changed('server')
+  const listen = server.listen.bind(server)
+  Reflect.set(server, 'listen', (options: ListenOptions) => listen({ ...options, ipv6Only: false }))
 }
 
 /** Returns the options of the `ws` server in the listener, which does not expose them. */
