@@ -31,10 +31,10 @@ The last fails if a member is missing, the nodes have not converged, or a warnin
 \`ok\`, \`fail\` with cause and remedy, or \`skipped\`. The exit code is that of the first failure.
 
 A heartbeat would replace the session of a running process with the same key. The doctor therefore sends none if the instance is
-active, unless \`--take-over\` is set. If its heartbeat made the instance active, it sends a goodbye at the end. For the instance of
+running, unless \`--take-over\` is set. If the instance counts as running only because of that heartbeat, it sends a goodbye at the end. For the instance of
 another key it sends none.
 
-If the instance is inactive, the check of the status asks all nodes for the last heartbeat that they rejected, and for the reason.`,
+If the instance is not running, the check of the status asks all nodes for the last heartbeat that they rejected, and for the reason.`,
   backup: `The file has a version and a checksum, and is readable only by its owner. The backup of a stopped node contains its private key:
 store it securely. With \`--online\`, a running node sends a backup without its key. This requires the scope \`backup\` or \`admin\`.`,
   restore: `The command rejects truncated and modified files before it changes anything, and restores the store atomically. With

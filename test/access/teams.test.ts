@@ -188,7 +188,7 @@ test('an existing developer becomes a team with its ids, and its key file then c
 
   assert.match(
     await refused('team create legacy'),
-    /belongs to zns:dev:\w+; to make that developer a team, pass its key as --from-key/,
+    /belongs to zns:dev:\w+; to make that key a team, pass its file as --from-key/,
   )
   const legacy = await cluster.team('legacy', `--from-key ${key}`)
   assert.match(await refused('team token legacy'), /was created from a key file/)

@@ -200,7 +200,7 @@ test('a server that is broken from the start shows why, until it is repaired', a
     ({ inactive_reason, health }) =>
       inactive_reason === 'check_failed' && /pages without end/.test(String(health?.check)),
   )
-  assert.doesNotMatch(running.stdout, /is active/)
+  assert.doesNotMatch(running.stdout, /is running/)
   routes['/forever'] = tides.route
   await shows('active', ({ status, name }) => status === 'active' && name === 'tides')
 })

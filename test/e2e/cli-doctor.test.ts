@@ -139,7 +139,7 @@ test('a wrong key is reported', () =>
     assert.match(of('beat').cause ?? '', /other\.json is not the key of this instance/)
     assert.match(of('key').cause ?? '', /holds ed25519:\S+, the record has ed25519:/)
     assert.match(of('key').remedy ?? '', /--key/)
-    assert.match(of('status').cause ?? '', /^inactive, no heartbeat yet$/)
+    assert.match(of('status').cause ?? '', /^not running, no heartbeat yet$/)
   }))
 
 test("somebody else's active entity is healthy", () =>

@@ -58,7 +58,7 @@ test('where one entity is needed, an ambiguous name exits with 2 and lists the e
     const asText = await desk.call(['info', 'twins', '--all-nodes'])
     assert.equal(asText.code, 2)
     assert.match(asText.stderr, /^rollcall: ambiguous: 2 instances match twins: pass the id, or more of it\.$/m)
-    for (const id of ids) assert.match(asText.stderr, new RegExp(`^ {2}${id} {2}inactive {2}twins {2}http:`, 'im'))
+    for (const id of ids) assert.match(asText.stderr, new RegExp(`^ {2}${id} {2}not running {2}twins {2}http:`, 'im'))
     const { error, candidates } = JSON.parse((await desk.call(['info', 'twins', '--all-nodes', '--json'])).stderr)
     assert.equal(error, 'ambiguous')
     assert.deepEqual(candidates.map(({ entity_id }: { entity_id: string }) => entity_id).sort(), ids.sort())

@@ -52,13 +52,13 @@ test('run reports the first heartbeat, and tells its command the id and the name
     const running = desk.start(['run', '--', 'sh', '-c', 'echo "$ROLLCALL_ENTITY_ID $ROLLCALL_NAME"; exec sleep 60'])
     const { url } = cluster.node(0)
     await running.printed(
-      new RegExp(`^named is active: ${id} on node-0 at ${url}, first heartbeat \\d\\d:\\d\\d:\\d\\d$`, 'm'),
+      new RegExp(`^named is running: ${id} on node-0 at ${url}, first heartbeat \\d\\d:\\d\\d:\\d\\d$`, 'm'),
     )
     running.kill('SIGTERM')
     assert.equal((await running.ended).stdout, `${id} named\n`)
 
     const history = await desk.call(['history'])
-    assert.match(history.stdout, /^registered .*\nactive .*\nstopped since \S+ \(\d+ s\)\n$/)
+    assert.match(history.stdout, /^registered .*\nrunning .*\nstopped since \S+ \(\d+ s\)\n$/)
     const { entity_id, timeline } = JSON.parse((await desk.call(['history', 'named', '--json'])).stdout)
     assert.deepEqual([entity_id, timeline.at(-1).reason], [id, 'goodbye'])
   }))
@@ -96,7 +96,7 @@ test('run --check sends heartbeats only while the endpoint answers', () =>
       const shown = async () => (await fetch(`${cluster.node(0).url}/v1/entities/${id}`)).json()
       assert.equal((await shown()).status, 'inactive')
       status = 200
-      await running.printed(/^checked is active/m)
+      await running.printed(/^checked is running/m)
       assert.deepEqual((await shown()).health, { check: 'ok' })
       running.kill('SIGTERM')
       await running.ended

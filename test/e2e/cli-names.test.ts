@@ -43,6 +43,9 @@ test('N1, N3: a developer can register, claim a handle and bind a name that anot
     const resolved = (): Promise<{ code: number | null; stdout: string }> =>
       desk.call(['resolve', 'ada-labs/weather', '--quiet', '--registry', there])
     await until(10_000, 'the other node', async () => (await resolved()).stdout === `${id}\n`)
+    const forPeople = await ok(desk, 'resolve', 'ada-labs/weather')
+    assert.match(forPeople, /^service +ada-labs\/weather$/m)
+    assert.doesNotMatch(forPeople, /fqan|entity/)
 
     const stranger = desk.path('stranger.json')
     await ok(desk, 'keys', 'new', '--key', stranger)

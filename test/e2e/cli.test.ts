@@ -203,7 +203,7 @@ test('watch prints one line per event, optionally as JSON, and exits with 0', ()
     await until(60_000, 'active', async () => (await json(desk, ['info', id])).status === 'active')
     running.kill('SIGTERM')
     await running.ended
-    await lines.printed(new RegExp(`inactive  watched  ${id}  active → inactive  goodbye`))
+    await lines.printed(new RegExp(`not running  watched  ${id}  goodbye`))
     await objects.printed(/"type":"inactive"/)
     assert.deepEqual([lines.stderr, objects.stderr], ['waiting for changes; press Ctrl-C to stop\n', ''])
     for (const watching of [lines, objects]) {

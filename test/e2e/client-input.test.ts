@@ -68,7 +68,7 @@ describe('behind a proxy', { skip }, async () => {
       await through(requests, async () => {
         const args = ['--registry', registry, '--key', desk.path(name), '--name', name, '--url', 'http://a.test']
         const running = desk.start(['run', '--no-detect', '--check', 'none', ...args], variables())
-        await running.printed(/is active/)
+        await running.printed(/is running/)
         running.kill('SIGTERM')
         assert.equal((await running.ended).code, 0)
       })
@@ -102,7 +102,7 @@ describe('behind a proxy', { skip }, async () => {
         }),
       )
       t.after(() => running.kill('SIGKILL'))
-      await running.printed(/is active/)
+      await running.printed(/is running/)
     })
   })
 
@@ -174,7 +174,7 @@ for password in ("made-up-word", "made-up-wrong"):
       const args = ['--registry', `https://${secure}`, '--key', desk.path('other'), '--name', 'other', '--url', url]
       const running = desk.start(['run', '--no-detect', '--check', 'none', ...args], env)
       t.after(() => running.kill('SIGKILL'))
-      await running.printed(/is active/)
+      await running.printed(/is running/)
       const { code, stderr } = await desk.run(['call', 'other', '/web', '--registry', node.origin], env)
       assert.equal(code, 0, stderr)
       assert.ok(other.asked.includes(`CONNECT ${agent.address}`))

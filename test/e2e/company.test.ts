@@ -80,7 +80,7 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.match(await asPayments(`run --name support/tickets --url ${origin}`), /team payments, and cannot register/)
 
   assert.match(await asPayments('audit log --service payments/biling'), /no changes under the name payments\/biling/)
-  assert.match(await asPayments('info payments/billing'), /^owner +payments \(zns:dev:/m)
+  assert.match(await asPayments('info payments/billing'), /^team +payments$/m)
 
   guide.programs[0].kill('SIGKILL')
   const told = () => received.filter((line) => line.includes('service.degraded')).map((line) => line.split(' ')[0])

@@ -59,7 +59,7 @@ test('run starts its command with a URL on which a server only listens', () =>
   atBuiltDesk(async (desk) => {
     const args = ['--registry', url, '--name', 'listener', '--url', `http://0.0.0.0:${port}`, '--drain', '0']
     const running = desk.start(['run', ...args, '--', 'sh', '-c', 'echo started; exec sleep 600'])
-    for (const line of [/is active/, /started/, /callers can reach/]) await running.printed(line)
+    for (const line of [/is running/, /started/, /callers can reach/]) await running.printed(line)
     assert.match((await desk.call(['info', '--registry', url])).stdout, /warning +entity_url has the host 0\.0\.0\.0/)
     running.kill('SIGTERM')
     await running.ended
@@ -123,7 +123,7 @@ test('run restarts with a stored URL that has a password', (t) =>
     await asEarlierNode(t, () => owner.ensure({ entity_url: withPassword('made-up-word') }))
     const args = ['--registry', url, '--name', 'wrapped', '--url', withPassword('made-up-word'), '--drain', '0']
     const running = desk.start(['run', ...args, '--', 'sleep', '600'])
-    await running.printed(/is active/)
+    await running.printed(/is running/)
     running.kill('SIGTERM')
     assert.doesNotMatch(JSON.stringify(await running.ended), /made-up/)
   }))

@@ -129,7 +129,7 @@ test('an operator finds out why an agent is not active', async () => {
   await beating.stop()
   await until(40_000, 'inactive', async () => (await agent.status(node.url)) === 'inactive')
   const { stdout } = await a.start('rollcall doctor weather').ended
-  assert.match(stdout, /inactive/)
+  assert.match(stdout, /not running/)
   assert.match(await a.run('rollcall history weather'), /silence/)
 })
 

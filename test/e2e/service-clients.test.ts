@@ -183,7 +183,7 @@ print([one["name"] for one in services.list() if one["name"] in ("mail", "gone")
     '600',
   ]
   const running = desk.start(args, { ROLLCALL_SERVICE: secretIn(printed) })
-  await running.printed(/is active/)
+  await running.printed(/is running/)
   running.kill('SIGHUP')
   assert.equal((await running.ended).code, 129)
   assert.match(await output(['service', 'info', 'mail', '--version', '3']), /^http:\/\/a\.test +failed \(it exited\) /m)

@@ -36,7 +36,7 @@ test('signals reach the command, and a stop says goodbye and drains before it do
   atBuiltDesk(async (desk) => {
     const signals = ['USR1', 'USR2', 'QUIT', 'HUP', 'WINCH', 'ALRM'] as const
     const running = desk.start([...runArgs('signals'), '--drain', '10m', '--', 'sh', '-c', trapping(signals)])
-    await running.printed(/is active/)
+    await running.printed(/is running/)
     await running.printed(/^pid/m)
     for (const name of signals) {
       running.kill(`SIG${name}`)
@@ -64,7 +64,7 @@ test('signals reach the command, and a stop says goodbye and drains before it do
 test('without a command, SIGUSR1 and SIGUSR2 have no effect, and SIGQUIT says goodbye', () =>
   atBuiltDesk(async (desk) => {
     const running = desk.start(runArgs('alone'))
-    await running.printed(/is active/)
+    await running.printed(/is running/)
     for (const signal of ['SIGUSR1', 'SIGUSR2', 'SIGQUIT'] as const) running.kill(signal)
     const { code, stderr } = await running.ended
     assert.deepEqual([code, await statusAt(desk)], [0, 'inactive'])
@@ -80,7 +80,7 @@ test('no background job, daemon or grandchild survives the command or a failed w
       ['deregistered', 3],
     ] as const) {
       const running = desk.start([...runArgs('parent'), '--drain', '50ms', '--', 'sh', '-c', script])
-      for (const line of [/is active/, /ready/, /(?:pid \d+[\s\S]*){3}/]) await running.printed(line)
+      for (const line of [/is running/, /ready/, /(?:pid \d+[\s\S]*){3}/]) await running.printed(line)
       if (name === 'killed') running.kill('SIGUSR1')
       else await desk.call(['deregister', '--registry', url])
       const ended = await within(20_000, name, running.ended)
@@ -95,7 +95,7 @@ test('with --keep-daemons, only the command ends, however the wrapper does', (t)
     const script = `${job} & (setsid ${job} &); trap 'exit 0' USR1; echo "command $$"; wait`
     for (const end of ['SIGUSR1', 'SIGTERM', 'SIGKILL', 'deregistered'] as const) {
       const running = desk.start([...runArgs('keeper'), '--keep-daemons', '--drain', '0', '--', 'sh', '-c', script])
-      for (const line of [/is active/, /command \d+\n/, /(?:pid \d+\n[\s\S]*){2}/]) await running.printed(line)
+      for (const line of [/is running/, /command \d+\n/, /(?:pid \d+\n[\s\S]*){2}/]) await running.printed(line)
       const daemons = running.stdout.match(/(?<=pid )\d+/g) ?? []
       t.after(() => {
         for (const pid of daemons) if (stateOf(pid) !== 'Z') process.kill(Number(pid), 'SIGKILL')
@@ -111,7 +111,7 @@ test('with --keep-daemons, only the command ends, however the wrapper does', (t)
 test('the command ends when the wrapper is killed', () =>
   atBuiltDesk(async (desk) => {
     const running = desk.start([...runArgs('orphan'), '--', 'sh', '-c', 'echo "pid $$"; exec sleep 60'])
-    for (const line of [/is active/, /^pid \d+\n/m]) await running.printed(line)
+    for (const line of [/is running/, /^pid \d+\n/m]) await running.printed(line)
     running.kill('SIGKILL')
     await until(10_000, 'the end of the command', async () => stateOf(/\d+/.exec(running.stdout)?.[0]) === 'Z')
   }))
@@ -138,7 +138,7 @@ test('at a terminal the command reads its input, and gets Ctrl-C once, after the
     const script = `ask() { ${ask}; }; trap 'echo got INT; ask' INT; trap 'exit 6' ALRM
       test -t 0 && read line && echo "read $line"; while :; do sleep 0.1; done`
     const terminal = atTerminal(desk, [...runArgs('typed'), '--drain', '0.3'], script)
-    await terminal.printed(/is active/)
+    await terminal.printed(/is running/)
     terminal.child.stdin?.write('hello\n')
     await terminal.printed(/read hello/)
     terminal.child.stdin?.write('\x03')
@@ -162,7 +162,7 @@ test('a command whose first check fails is shown as starting, and nothing as sto
         /answered 503/.test((await desk.run(['info', 'late', '--registry', url])).stdout),
       )
       status = 200
-      await running.printed(/is active/)
+      await running.printed(/is running/)
       assert.doesNotMatch(running.stderr, /stopped/)
       assert.doesNotMatch(running.stderr, /updated.*the endpoint answers$/ms)
       assert.ok(running.stderr.split('] connected to').length <= running.stderr.split('disconnected').length + 1)

@@ -269,7 +269,7 @@ test('the story', async (t) => {
         ROLLCALL_TOKEN: tokens[note],
       })
     const program = run('leaver', '/refunds')
-    await program.printed(/is active/)
+    await program.printed(/is running/)
     assert.match(
       await operator('token', 'revoke', tokens.leaver, '--remove-instances'),
       /payments\/refunds [\s\S]*removed 1 instance$/,
@@ -288,7 +288,7 @@ test('the story', async (t) => {
         )
     // The service has no instance left, as after an outage that outlasts the expiry.
     const rival = run('helpdesk', '/rival')
-    await rival.printed(/is active/)
+    await rival.printed(/is running/)
     for (const node of nodes)
       await until(30_000, 'the name stays', async () => {
         assert.equal((await node.ask('/v1/services/support/refunds')).counts.total, 1)

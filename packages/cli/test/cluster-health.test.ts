@@ -57,7 +57,7 @@ test('the doctor blames the nodes for an inactive agent if their thresholds diff
       nodes: nodes('alive'),
     })
     const { stdout } = await desk.call(['doctor', ID, ...registry])
-    assert.match(stdout, /fail +status +inactive.*node-b has another threshold.*\n.*Repair the cluster first/)
+    assert.match(stdout, /fail +status +not running.*node-b has another threshold.*\n.*Repair the cluster first/)
     assert.doesNotMatch(stdout, /Send heartbeats/)
     assert.equal((await desk.call(['node', 'status', '--quiet', ...registry])).stdout, 'unhealthy\n')
   }))

@@ -46,15 +46,12 @@ test('commands tell suspect and failed entities from healthy ones, and take the 
       return stdout + stderr
     }
 
-    assert.match(
-      await printed('info', healthy.entity_id),
-      /^name.*\nstate +healthy\nurl .*active\n.*shop-service.*env:prod/s,
-    )
-    assert.match(await printed('info', failed.entity_id), /state +failed \(its check failed\)\n.*inactive\n/s)
-    assert.match(await printed('doctor', failed.entity_id), /fail +status +inactive, failed \(its check failed\)/)
+    assert.match(await printed('info', healthy.entity_id), /^name.*\nstate +healthy\nurl .*shop-service.*env:prod/s)
+    assert.match(await printed('info', failed.entity_id), /state +failed \(its check failed\)\n/)
+    assert.match(await printed('doctor', failed.entity_id), /fail +status +not running, failed \(its check failed\)/)
     for (const name of ['checkout', 'shop/checkout']) {
       assert.equal(await printed('info', name, '--quiet'), 'degraded\n')
-      assert.match(await printed('doctor', name), /fail +status +active, but suspect/)
+      assert.match(await printed('doctor', name), /fail +status +suspect/)
     }
     assert.equal(await printed('resolve', 'checkout', '--quiet'), `${healthy.entity_id}\n`)
     instances = [suspect, failed]

@@ -147,11 +147,14 @@ export class ServiceOwner {
       .service(isBare ? serviceIdOf(ownerKey, foldText(text)) : text, { limit: 1 }, options)
       .catch((error: unknown) => {
         if (!isBare || !(error instanceof RollcallError) || error.code !== 'service_not_found') throw error
-        const message = `the developer of this key, ${developerId}, has no service ${text}; only its owner can change a service`
+        const message = `the team or key ${developerId} has no service ${text}; only its owner can change a service`
         throw new RollcallError(error.code, message, error)
       })
     if (service.implied === true)
-      throw new RollcallError('service_not_found', `nobody has created the service ${text}; it consists of entities`)
+      throw new RollcallError(
+        'service_not_found',
+        `nobody has created the service ${text}; it consists only of its instances`,
+      )
     if (service.developer_id === developerId) return service
     const owner = service.developer_handle === undefined ? service.developer_id : `the team ${service.developer_handle}`
     throw new RollcallError(

@@ -41,21 +41,21 @@ export const ERRORS = {
     exit: 3,
     retryable: false,
     meaning: 'No entity with this id is registered.',
-    remedy: 'Register the entity.',
+    remedy: 'Register the instance.',
   },
   entity_deregistered: {
     http: 404,
     exit: 3,
     retryable: false,
     meaning: 'The entity was deregistered by its owner.',
-    remedy: 'Register the entity again if it should exist.',
+    remedy: 'Register the instance again if it should exist.',
   },
   developer_not_found: {
     http: 404,
     exit: 3,
     retryable: false,
     meaning: 'No developer with this id or handle is known.',
-    remedy: 'Register the developer, or an entity with its proof.',
+    remedy: 'Create the team, or register its key or an instance that the key owns.',
   },
   not_found: {
     http: 404,
@@ -160,7 +160,7 @@ export const ERRORS = {
     exit: 5,
     retryable: true,
     meaning: 'The agent cannot be reached.',
-    remedy: 'Retry when the agent is active.',
+    remedy: 'Retry when the agent is healthy.',
   },
   storage_unavailable: {
     http: 503,
@@ -195,7 +195,7 @@ export const ERRORS = {
     exit: 3,
     retryable: false,
     meaning: "The agent's card is not signed with the registered key.",
-    remedy: 'Sign the card with the key of the entity, and set its id and key in x-zynd.',
+    remedy: 'Sign the card with the key of the instance, and set its id and key in x-zynd.',
   },
   banned: {
     http: 403,
@@ -237,7 +237,7 @@ export const ERRORS = {
     exit: 4,
     retryable: false,
     meaning: "The developer has reached the node's limit of entities.",
-    remedy: 'Deregister some entities, or ask the operator to raise limits.entities_per_developer.',
+    remedy: 'Deregister some instances, or ask the operator to raise limits.entities_per_developer.',
   },
   timeout: {
     http: 504,

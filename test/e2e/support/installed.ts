@@ -33,7 +33,7 @@ export const assertFirstRun = async (folder: string): Promise<void> => {
     assert.equal(readFileSync(join(folder, '.data/cluster/.gitignore'), 'utf8'), '*\n')
 
     const agent = start(`run --no-detect --name tides --url ${first} --registry ${first}`)
-    await agent.printed(/^tides is active/m, waitMs)
+    await agent.printed(/^tides is running/m, waitMs)
     assert.ok(agent.stderr.includes(join(folder, '.rollcall/key.json')), agent.stderr)
     await until(30_000, 'the third node finds the agent', async () => {
       const { stdout } = await execute(command, ['search', 'tides', '--json', '--registry', third], options)

@@ -22,7 +22,7 @@ export const reportFirstHeartbeat = (
     const time = new Date(beatMs).toLocaleTimeString('en-GB')
     void Promise.all([nameOf(context, [url], { id: entityId, signer }), nodeName(context, url)]).then(([name, node]) =>
       say(
-        `${name ?? 'the instance'} is active: ${entityId} on ${node ?? 'the node'} at ${url}, first heartbeat ${time}`,
+        `${name ?? 'the instance'} is running: ${entityId} on ${node ?? 'the node'} at ${url}, first heartbeat ${time}`,
       ),
     )
   })

@@ -61,11 +61,16 @@ export const withFieldOptions = (command: Command): Command =>
     .option('--label <key:value>', 'label by which callers can select it, empty to remove it; repeatable', collect)
     .option('--set <field=value>', 'set another field of the record, empty to remove it; repeatable', collect)
 
-export const withProfileOptions = (command: Command): Command =>
+/** @param ownerKey the option for the key file of the owner, which `register` names in the terms of the API. */
+export const withProfileOptions = (command: Command, ownerKey: Option): Command =>
   withFieldOptions(command)
     .addOption(typeOption())
-    .option('--developer-key <file>', 'developer key that signs the developer proof of the entity')
-    .option('--index <n>', 'derivation index of the entity key (default: from the key file)', count)
+    .addOption(ownerKey)
+    .option(
+      '--index <n>',
+      'index with which the key was derived from that of its owner (default: from the key file)',
+      count,
+    )
 
 /** Converts options to record fields. Omits fields that were not given. @throws UsageError for an invalid value, or a secret. */
 export const profileFields = (options: FieldOptions): EntityFields => {

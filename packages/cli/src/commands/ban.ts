@@ -9,9 +9,9 @@ import { bannedIds, unknownSubjects, unmatchedOf } from '../remote/unknown-subje
 
 /** `rollcall ban`: removes entities, nodes, or developers with all their entities, and prevents their return. */
 export const ban = (command: Command) => {
-  withDataOptions(command.description('remove instances, developers or nodes and prevent their return')).argument(
+  withDataOptions(command.description('remove instances, teams or nodes and prevent their return')).argument(
     '<instance...>',
-    `instances: ${ENTITY}; or ids of developers and nodes`,
+    `instances: ${ENTITY}; or ids of teams, keys and nodes`,
   )
   withStrictOption(command)
   return async (context: Context, texts: readonly string[], options: DataOptions & StrictOptions): Promise<number> => {

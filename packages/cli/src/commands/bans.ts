@@ -3,9 +3,9 @@ import type { Command } from 'commander'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 
-/** `rollcall bans`: lists banned instances, developers and nodes. */
+/** `rollcall bans`: lists banned instances, teams and nodes. */
 export const bans = (command: Command) => {
-  command.description('list banned instances, developers and nodes, newest first')
+  command.description('list banned instances, teams and nodes, newest first')
   return async (context: Context): Promise<undefined> => {
     const answer = await context.progress('fetching the bans', context.client().read('/v1/cluster/bans'))
     const listed = Array.isArray(answer.bans) ? answer.bans.filter(isJsonObject) : []

@@ -45,7 +45,7 @@ export const call = (command: Command) => {
       collect,
     )
     .option('--timeout <time>', 'time after which the call is canceled (default: none)', durationMs)
-    .option('--task <handle>', 'task of an agent to reply to; without a message, wait for that task')
+    .option('--task <id>', 'task of an agent to reply to; without a message, wait for that task')
     .option('--cancel', 'with --task: cancel that task')
     .option('--direct', "call the server's own address, which no rule guards and no log shows")
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')

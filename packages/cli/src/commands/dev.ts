@@ -44,7 +44,10 @@ export const dev = (command: Command) => {
     .option('--fresh', 'start with empty stores')
     .option('--http-port <port>', 'HTTP port of the first node; the others follow', integer(1, PORT_MAX), 8081)
     .option('--mesh-port <port>', 'mesh port of the first node; the others follow', integer(1, PORT_MAX), 9001)
-    .option('--fast', 'heartbeats every second, inactive after 10 s; too fast for the SDKs of Zynd, an agent platform')
+    .option(
+      '--fast',
+      'heartbeats every second, failed after 10 s of silence; too fast for the SDKs of Zynd, an agent platform',
+    )
     .option('--no-open', 'do not open the dashboard in a browser')
   return async (
     context: Context,

@@ -62,7 +62,7 @@ export const doctor = (command: Command) => {
     })
     if (saidGoodbye)
       context.note(
-        'the instance is inactive again after the test heartbeat: start your agent or rollcall run to keep it active',
+        'the instance has stopped again after the test heartbeat: start your agent or rollcall run to keep it healthy',
       )
     return first?.result === 'fail' ? first.exit : EXIT.ok
   }

@@ -1,6 +1,7 @@
 import { RollcallError } from '@rollcall/client'
 import { type EntityId, isJsonObject, type Json, type JsonObject, parseDuration } from '@rollcall/protocol'
 import type { Command } from 'commander'
+import { statusInWords } from '../output/health.ts'
 import { clockTime, type Transition, timelineLine, timelineOf } from '../output/timeline.ts'
 import { percentText, type UptimeReport, uptimeLines } from '../output/uptime.ts'
 import type { Context, Views } from '../program/context.ts'
@@ -73,7 +74,9 @@ const outages = async (context: Context, id: EntityId, uptimePath: string): Prom
   const newestFirst: readonly Json[] = Array.isArray(transitions) ? transitions : []
   const timeline = timelineOf(newestFirst.filter(isTransition).reverse())
   const nowMs = context.nowMs()
-  const lines = timeline.map((entry) => timelineLine(entry, nowMs))
+  const lines = timeline.map((entry) =>
+    timelineLine('type' in entry && !context.quiet ? { ...entry, type: statusInWords(entry.type) } : entry, nowMs),
+  )
   // Heartbeats make an instance active, which says nothing about a server that has no check.
   const isUnchecked = uptime !== undefined && reportIn(uptime).periods.at(-1)?.reason === 'not_checked'
   const more = 'add --since 30d for every period and its cause'

@@ -1,7 +1,7 @@
 import type { Entity, RollcallClient } from '@rollcall/client'
 import { type EntityId, isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { healthIn, healthInWords, painted } from '../output/health.ts'
+import { healthIn, healthInWords, painted, statusInWords } from '../output/health.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts, table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
@@ -70,7 +70,6 @@ const entityFacts = (context: Context, entity: Entity): readonly string[] => {
       entity.registry &&
         `${entity.registry.name} (${entity.registry.url}); it reports the status, which is not verified`,
     ],
-    ['status', statusStyle(context.style, entity.status)],
     [
       'last heartbeat',
       lastHeartbeat === null || lastHeartbeat === undefined
@@ -119,7 +118,7 @@ const everywhere = async (context: Context, id: EntityId): Promise<Answer> => {
         ['NODE', 'STATUS', 'LAST HEARTBEAT', 'UPDATED', 'URL'],
         answers.map((one) => [
           one.node,
-          statusStyle(style, one.answer?.status ?? one.error?.code ?? ''),
+          statusStyle(style, statusInWords(one.answer?.status ?? one.error?.code ?? '')),
           one.answer === undefined ? '-' : ago(one.answer.last_heartbeat, Date.now()),
           one.answer?.updated_at ?? '-',
           one.url,

@@ -20,7 +20,7 @@ export const nodePeers = (command: Command) => {
       quiet: nodes.map(({ name }) => name),
       human: [
         ...table(
-          ['NODE', 'STATE', 'READY', 'LAST SEEN', 'ROUND TRIP', 'CLOCK', 'ACTIVE', 'URL', 'ID'],
+          ['NODE', 'STATE', 'READY', 'LAST SEEN', 'ROUND TRIP', 'CLOCK', 'RUNNING', 'URL', 'ID'],
           nodes.map((node) => row(context, node)),
         ),
         ...(hasProblems ? healthLines(context, cluster) : []),

@@ -85,7 +85,7 @@ const nodeFacts = (node: ClusterNode, problem: unknown): Facts => {
     ...(node.full === true ? [['full', 'rejects registrations; `rollcall remove --unused` frees space'] as const] : []),
     [
       'instances',
-      `${counts.active ?? 0} active, ${counts.inactive ?? 0} inactive, ${counts.tombstones ?? 0} tombstones`,
+      `${counts.active ?? 0} running, ${counts.inactive ?? 0} not running, ${counts.tombstones ?? 0} removed`,
     ],
     ['digest', textOf(node, 'digest')],
   ]

@@ -1,6 +1,7 @@
 import { fail, type JsonObject, parseFqan, quoteText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { healthIn, healthInWords } from '../output/health.ts'
+import { teamAndNameIn } from '../output/service.ts'
 import { facts } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { LocalError, UsageError } from '../program/failure.ts'
@@ -40,9 +41,9 @@ const linesOf = (answer: JsonObject): readonly string[] => {
     ...facts([
       ['state', healthInWords(healthIn(answer))],
       ['relay url', text('relay_url')],
-      ['fqan', text('fqan')],
+      ['service', teamAndNameIn(text('fqan'))],
       ['version', text('version')],
-      ['entity id', text('entity_id')],
+      ['instance', text('entity_id')],
     ]),
   ]
 }

@@ -37,7 +37,7 @@ const LISTED_MAX = 1_000
 const TOOL_CHARS_MAX = 64
 const TOOL_OPTIONS: readonly string[] = ['service', 'limit']
 const ONE_TOOL = '--tool takes the whole name of a tool; --tools searches tools by words'
-const STATUSES: readonly string[] = ['active', 'inactive', 'any']
+const STATUSES: readonly string[] = ['running', 'not-running', 'any']
 
 /** `rollcall search`: finds entities by words and filters. Lists them if no words are given. */
 export const search = (command: Command) => {
@@ -46,7 +46,7 @@ export const search = (command: Command) => {
     .description('search by words and filters; without any, list all services, worst first')
     .argument('[words...]', 'search words')
     .addOption(
-      new Option('--status <status>', 'active finds what runs, inactive what has stopped or failed (default: active)')
+      new Option('--status <status>', 'not-running finds what has stopped or failed (default: running)')
         .choices(STATUSES)
         .argParser(parseStatus),
     )
@@ -146,10 +146,11 @@ const unlessRefused = (error: unknown): undefined => {
   throw error
 }
 
-/** Accepts the words of Zynd's clients too. */
-const parseStatus = (text: string): string => {
-  const status = { online: 'active', offline: 'inactive', all: 'any' }[text] ?? text
-  if (STATUSES.includes(status)) return status
+/** Returns the word of the API. Accepts that too, and the words of Zynd's clients. */
+const parseStatus = (text: string): Status | 'any' => {
+  if (['running', 'active', 'online'].includes(text)) return 'active'
+  if (['not-running', 'inactive', 'offline'].includes(text)) return 'inactive'
+  if (['any', 'all'].includes(text)) return 'any'
   throw new InvalidArgumentError(`Allowed choices are ${STATUSES.join(', ')}.`)
 }
 
@@ -197,10 +198,10 @@ const here = async (
 const hitNotes = (shown: number, page: SearchPage | undefined): readonly string[] => {
   const { total_found: total = 0, inactive_found: inactive = 0, complete = true } = page ?? {}
   const isDueToLinks = page?.links !== undefined && page.links.late.length + page.links.failed.length > 0
-  const [match, them] = inactive === 1 ? ['instance matches', 'it'] : ['instances match', 'them']
+  const [match, them] = inactive === 1 ? ['instance matches, but is', 'it'] : ['instances match, but are', 'them']
   return [
     ...(page?.weak && shown > 0 ? ['nothing fits well; these are only the nearest'] : []),
-    ...(inactive === 0 ? [] : [`${inactive} inactive ${match}; --status any shows ${them}`]),
+    ...(inactive === 0 ? [] : [`${inactive} ${match} not running; --status any shows ${them}`]),
     ...(total > shown ? [`showing ${shown} of ${total}; use --limit to see more`] : []),
     ...(complete || isDueToLinks ? [] : ['results may be incomplete; the node is still indexing tools']),
   ]

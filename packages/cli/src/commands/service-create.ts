@@ -10,8 +10,8 @@ import { fullNameOf, mcpNameOption, rivalLine, secretViews } from '../output/ser
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 
-const HANDLE_HINT =
-  'for a name that only you can have, claim a handle: rollcall developer register --name NAME --handle HANDLE'
+const TEAM_HINT =
+  'for a name that only you can have, use the token of a team, or give your key a team name: `rollcall developer register --name NAME --handle TEAM`'
 
 /** `rollcall service create`: creates a service that the current key owns, and prints its secret once. */
 export const serviceCreate = (command: Command) => {
@@ -21,7 +21,7 @@ export const serviceCreate = (command: Command) => {
       .argument('<name>', 'name of a-z, 0-9 and -')
       .option(
         '--expire <time>',
-        "time after which inactive instances disappear, unless a team's watcher keeps them registered (default: 10m; at least 9m)",
+        "time after which stopped and failed instances disappear, unless a team's watcher keeps them registered (default: 10m; at least 9m)",
         durationMs,
       )
       .addOption(mcpNameOption()),
@@ -46,7 +46,7 @@ export const serviceCreate = (command: Command) => {
       developer.createService(name, { ...token, ...expiry, ...(options.mcpName && { mcpName: options.mcpName }) }),
     )
     const { service } = created
-    const notes = service.developer_handle === undefined ? [HANDLE_HINT] : []
+    const notes = service.developer_handle === undefined ? [TEAM_HINT] : []
     await context.secret({ ...secretViews(context, created, `Created the service ${fullNameOf(service)}.`), notes })
     const rival = rivalLine(service)
     if (rival !== undefined) context.warn(rival)

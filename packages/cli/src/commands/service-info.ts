@@ -106,7 +106,7 @@ const serviceFacts = (
   unoffered: string | undefined,
 ): readonly Fact[] => [
   ['id', service.service_id],
-  ['owner', service.developer_handle ? `${service.developer_handle} (${service.developer_id})` : service.developer_id],
+  service.developer_handle ? ['team', service.developer_handle] : ['key', service.developer_id],
   ['uptime', typeof service.uptime_percent === 'number' ? `${service.uptime_percent} % in 30 days` : undefined],
   ['calls', callsFact(service)],
   ['remedy', service.calls?.remedy],
@@ -119,7 +119,7 @@ const serviceFacts = (
     'expiry',
     service.implied
       ? undefined
-      : `inactive instances disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
+      : `stopped and failed instances disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
   ],
   [
     'earlier secrets',

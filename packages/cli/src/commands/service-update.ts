@@ -14,7 +14,9 @@ interface Options {
 /** `rollcall service update`: changes the time of expiry or the name in the MCP registry, and keeps the secret. */
 export const serviceUpdate = (command: Command) => {
   command
-    .description('change the time after which inactive instances of a service disappear, or reserve its MCP name')
+    .description(
+      'change the time after which stopped and failed instances of a service disappear, or reserve its MCP name',
+    )
     .argument('<service>', SERVICE_ARGUMENT)
     .option('--expire <time>', 'new time, such as 1h', durationMs)
     .addOption(mcpNameOption())
@@ -36,7 +38,7 @@ export const serviceUpdate = (command: Command) => {
       ...(expire === undefined
         ? []
         : [
-            `inactive instances of ${title} disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
+            `stopped and failed instances of ${title} disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
           ]),
     ]
     context.result({ json: service, quiet: [service.service_id], human })

@@ -10,7 +10,7 @@ import type { Context } from '../program/context.ts'
 export const teamCreate = (command: Command) => {
   withDataOptions(withTeamName(command.description('create a team; needs the cluster key'))).option(
     '--from-key <file>',
-    'key of an existing developer, who becomes this team and keeps its ids',
+    'key file that already owns services; it becomes this team, and they keep their ids',
   )
   return async (context: Context, name: string, options: TeamKeyOptions): Promise<undefined> => {
     await clusterKey(context, options)

@@ -7,7 +7,7 @@ import type { Context } from '../program/context.ts'
 
 /** `rollcall unban`: lifts a ban. Entities that the ban removed must register again. */
 export const unban = (command: Command) => {
-  withDataOptions(command.description('lift the ban of instances, developers or nodes')).argument(
+  withDataOptions(command.description('lift the ban of instances, teams or nodes')).argument(
     '<id...>',
     'complete ids, as `rollcall bans` lists them',
   )

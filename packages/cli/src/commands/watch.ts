@@ -1,14 +1,16 @@
 import type { TransitionEvent } from '@rollcall/client'
 import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { healthIn, healthInWords } from '../output/health.ts'
+import { healthIn, healthInWords, statusInWords } from '../output/health.ts'
+import { teamAndNameIn } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
+import { keepOlderName } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { entityIdsOf, findNamed, findService } from '../remote/find-service.ts'
 
 interface Options {
-  readonly entity?: string
+  readonly service?: string
   readonly since?: string
 }
 
@@ -16,10 +18,11 @@ interface Options {
 export const watch = (command: Command) => {
   command
     .description('print status changes as they happen')
-    .option('--entity <entity>', 'only events of this service or instance: NAME, TEAM/NAME or an id')
+    .option('--service <service>', 'only events of this service or instance: NAME, TEAM/NAME or an id')
     .option('--since <cursor>', 'start after the event with this cursor (see --json)')
-  return async (context: Context, { entity, ...options }: Options): Promise<number> => {
-    const isWanted = entity === undefined ? undefined : await eventFilter(context, entity)
+  keepOlderName(command, '--service', '--entity')
+  return async (context: Context, { service, ...options }: Options): Promise<number> => {
+    const isWanted = service === undefined ? undefined : await eventFilter(context, service)
     const stop = new AbortController()
     const release = onStopSignal(() => stop.abort())
     const events = context.client().watch({
@@ -59,6 +62,12 @@ const eventFilter = async (context: Context, text: string): Promise<(event: Tran
   }
 }
 
+const typeInWords = (type: string): string =>
+  statusInWords(type)
+    .replace(/^developer_/, 'team_')
+    .replace(/^handle_/, 'team_name_')
+    .replaceAll('_', ' ')
+
 const eventLine = (context: Context, event: TransitionEvent): string => {
   const { style } = context
   const text = (name: string): string => (typeof event[name] === 'string' ? event[name] : '')
@@ -68,12 +77,14 @@ const eventLine = (context: Context, event: TransitionEvent): string => {
     { active: green, recovered: green, suspect: yellow, inactive: yellow, deregistered: red }[event.type] ?? bold
   // An update does not change the status.
   const change = text('from') === text('to') ? '' : `${text('from') || '-'} → ${text('to') || '-'}`
+  // Scripts read the words of the API. For people, the type already says how the status has changed.
+  const { quiet } = context
   const parts = [
     style.dim(text('at')),
-    color(event.type),
-    text('fqan') || text('handle') || text('name'),
+    color(quiet ? event.type : typeInWords(event.type)),
+    (quiet ? text('fqan') : teamAndNameIn(text('fqan'))) || text('handle') || text('name'),
     text('entity_id') || text('developer_id'),
-    change,
+    quiet ? change : '',
     text('reason'),
     text('goodbye_reason') && healthInWords(healthIn({ inactive_reason: text('goodbye_reason') })),
   ]

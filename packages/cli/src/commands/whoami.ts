@@ -4,7 +4,7 @@ import { RollcallError } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { clusterTokenId } from '../credentials/cluster-tokens.ts'
-import { keyFacts, keyView } from '../credentials/identity.ts'
+import { keyView } from '../credentials/identity.ts'
 import { describeToken } from '../credentials/own-token.ts'
 import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
@@ -30,15 +30,18 @@ export const whoami = (command: Command) => {
     context.result({
       json: { login, ...token, rights, ...view, registries: urls, registry_source: source },
       quiet: [view?.agent_id ?? token?.team ?? login?.name ?? ''],
-      human: [
-        ...facts([['login       ', login && `${login.name} at ${login.issuer}${login.has_ended ? ENDED : ''}`]]),
-        ...facts([['subject     ', login?.subject]]),
-        ...facts([['team        ', token && `${token.team}, with the token ${token.token_id}`]]),
-        ...facts([['token       ', team === undefined ? context.token && inWords(rights) : undefined]]),
-        ...facts([['tools       ', rights?.tools]]),
-        ...(view === undefined ? [] : keyFacts(view)),
-        ...facts([['registry    ', `${urls.join(', ')} (${source})`]]),
-      ],
+      human: facts([
+        ['login', login && `${login.name} at ${login.issuer}${login.has_ended ? ENDED : ''}`],
+        ['subject', login?.subject],
+        ['team', token && `${token.team}, with the token ${token.token_id}`],
+        ['token', team === undefined ? context.token && inWords(rights) : undefined],
+        ['tools', rights?.tools],
+        ['key file', view?.path],
+        ['public key', view?.public_key],
+        ['agent id', view?.agent_id],
+        ['service id', view?.service_id],
+        ['registry', `${urls.join(', ')} (${source})`],
+      ]),
     })
   }
 }
@@ -56,7 +59,7 @@ const rightsOfToken = async (context: Context): Promise<TokenJson | undefined> =
 const inWords = (rights: TokenJson | undefined): string => {
   if (rights === undefined) return 'is set, but not checked'
   const { id, scopes, teams, expires_at: end, parent } = rights
-  const names = teams.map(({ handle, developer_id }) => handle ?? developer_id).join(', ')
+  const names = teams.map(({ handle }) => handle ?? 'a key without a team').join(', ')
   return `${id}, which may ${scopes.join(', ')}${names && ` for ${names}`}${end ? ` until ${end}` : ''}${parent ? `, a child of ${parent}` : ''}`
 }
 

@@ -15,7 +15,7 @@ export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
   texts.map((text) => {
     const subject = parseSubject(text)
     if (subject === undefined)
-      throw new UsageError(`invalid id ${text}: expected the complete id of an instance, developer or node`)
+      throw new UsageError(`invalid id ${text}: expected the complete id of an instance, team, key or node`)
     return subject
   })
 

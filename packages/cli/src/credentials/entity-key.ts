@@ -18,7 +18,7 @@ export const entityKey = async (
   const stored = await readKeyFile(context.keyPath)
   if (!stored.ok && stored.code === 'not_found') {
     if (!profileFields(options).name) {
-      const remedy = 'pass --key FILE for a registered entity, or --name and --url to register one with a new key'
+      const remedy = 'pass --key FILE for a registered instance, or --name and --url to register one with a new key'
       throw new LocalError({ ...stored, message: `${stored.message}; ${remedy}` })
     }
     await createKey(context, options)

@@ -54,12 +54,12 @@ export const proofFor = async (
   if (options.developerKey === undefined) {
     const { team } = context
     if (options.index === undefined) return team && developerProof(team.signer, pair.publicKey, 0)
-    throw new UsageError('--index requires --developer-key.')
+    throw new UsageError('--index requires --owner-key, which `rollcall register` calls --developer-key.')
   }
   const developer = await context.key(options.developerKey)
   const { derivedFrom } = pair
   if (derivedFrom !== undefined && !equalBytes(derivedFrom.developerPublicKey, developer.publicKey)) {
-    throw new UsageError(`the entity key was not derived from the developer key in ${options.developerKey}.`)
+    throw new UsageError(`the key of the instance was not derived from the key in ${options.developerKey}.`)
   }
   const index = options.index ?? derivedFrom?.entityIndex ?? 0
   return developerProof(nativeSigner(developer.seed), pair.publicKey, index)

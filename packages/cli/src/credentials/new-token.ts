@@ -195,6 +195,6 @@ const teamOf = async (read: RollcallClient['read'], text: string): Promise<Devel
   const id = parseDeveloperId(String(holder?.developer_id))
   if (id !== undefined) return id
   throw new UsageError(
-    `no team has the handle ${quoteText(text)}. For a team that has not registered yet, pass the developer id that \`rollcall keys show\` prints.`,
+    `no team has the name ${quoteText(text)}. For a key file without a team, pass the id zns:dev:… that \`rollcall keys show\` prints.`,
   )
 }

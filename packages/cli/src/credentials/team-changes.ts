@@ -34,7 +34,7 @@ export const prepareTeam = async (
     throw conflict(`the team ${name} exists with another key`)
   if (other !== id)
     throw conflict(
-      `the name ${name} belongs to ${other}; to make that developer a team, pass its key as --from-key to \`rollcall team create\``,
+      `the name ${name} belongs to ${other}; to make that key a team, pass its file as --from-key to \`rollcall team create\``,
     )
   const handle = developer?.dev_handle || teams.find((team) => team.developer_id === id)?.name || name
   if (handle !== name) throw conflict(`this key has the name ${handle}; run \`rollcall team create ${handle}\` with it`)

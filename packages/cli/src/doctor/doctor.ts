@@ -150,7 +150,7 @@ export class Doctor {
     const before = await this.#fetched(id)
     if (!takeOver && !(before instanceof RollcallError) && before.status === 'active') {
       return skipped(
-        'the instance is active: a heartbeat from here would replace its running session (force with --take-over)',
+        'the instance is running: a heartbeat from here would replace its session (force with --take-over)',
       )
     }
     // After a valid heartbeat, nodes no longer show why they rejected those of the agent.

@@ -3,7 +3,7 @@
 import type { CanJson, ServiceRulesJson } from '@rollcall/answers'
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
 import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
-import { healthIn, healthInWords } from '../output/health.ts'
+import { healthIn, healthInWords, statusInWords } from '../output/health.ts'
 import { ruleCaveats } from '../output/rules.ts'
 import { ago } from '../output/time.ts'
 import { EXIT } from '../program/failure.ts'
@@ -37,11 +37,11 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
   }
   if (health.is === 'suspect') {
     const remedy = 'Check that its process still runs, and the network and proxies between it and its node.'
-    return failed(`active, but ${healthInWords(health)}, ${when}${reason}`, remedy, EXIT.failed)
+    return failed(`${healthInWords(health)}, ${when}${reason}`, remedy, EXIT.failed)
   }
-  if (health.is === 'not_checked') return passed(`active, but not checked, ${when}${reason}`)
-  if (entity.status === 'active') return passed(`active, ${when}${reason}`)
-  const cause = `inactive, ${entity.inactive_reason || lastHeartbeat ? `${healthInWords(health)}, ` : ''}${when}${reason}`
+  if (health.is === 'not_checked') return passed(`running, but not checked, ${when}${reason}`)
+  if (entity.status === 'active') return passed(`healthy, ${when}${reason}`)
+  const cause = `not running, ${entity.inactive_reason || lastHeartbeat ? `${healthInWords(health)}, ` : ''}${when}${reason}`
   if (rejection !== undefined) return failed(cause, rejectionRemedy(rejection), exitOf(rejection.error))
   const remedy =
     GOODBYE_REMEDIES[String(entity.inactive_reason)] ??
@@ -102,11 +102,11 @@ export const checkSecondNode = async (
   do {
     const asked = await Promise.all(others.map(async (node) => ({ node, view: await viewOf(clientOf(node.url), id) })))
     const seen = asked.find(({ view }) => view === 'active')
-    if (seen !== undefined) return passed(`also active on ${seen.node.name}`)
-    views = asked.map(({ node, view }) => `${node.name} (${node.url}): ${view}`)
+    if (seen !== undefined) return passed(`also running on ${seen.node.name}`)
+    views = asked.map(({ node, view }) => `${node.name} (${node.url}): ${statusInWords(view)}`)
     await new Promise((resolve) => setTimeout(resolve, POLL_MS))
   } while (performance.now() < until)
-  const cause = `not active on any other node within ${TIMEOUT_MS / 1000} s: ${views.join('; ')}`
+  const cause = `not running on any other node within ${TIMEOUT_MS / 1000} s: ${views.join('; ')}`
   const isUnreachable = views.every((view) => view.endsWith('unreachable') || view.endsWith('timeout'))
   if (isUnreachable) {
     const remedy =
@@ -152,8 +152,7 @@ export const checkKey = (entity: Entity, publicKey: Uint8Array, path: string): F
   const held = formatKey(publicKey)
   if (entity.public_key === held) return passed('the key matches the record')
   if (entity.observed_by) return notApplicable(`the watcher ${entity.observed_by} has the key of this instance`)
-  if (entity.status === 'active')
-    return notApplicable(`${path} is another key, and the instance is active with its own`)
+  if (entity.status === 'active') return notApplicable(`${path} is another key, and the instance runs with its own`)
   const remedy =
     'If the instance is yours, use its key file: --key FILE or ROLLCALL_KEY. If it is not, only its owner can start it.'
   return failed(

@@ -1,6 +1,7 @@
 /** Checks that the node accepts the entity and a heartbeat signed with this key. */
 import { type ClientErrorCode, closeReason, errorSpec, type SessionEntity } from '@rollcall/client'
 import { type EntityId, ERRORS } from '@rollcall/protocol'
+import { statusInWords } from '../output/health.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed } from './checks.ts'
 import type { Reply, Session } from './session.ts'
@@ -8,14 +9,18 @@ import type { Reply, Session } from './session.ts'
 export const checkHello = async (session: Session, id: EntityId): Promise<Finding> => {
   const reply = await session.hello(id)
   if (reply.kind !== 'welcome') return rejection('hello', reply)
-  return passed(`accepted: heartbeat every ${reply.intervalMs / 1000} s, inactive after ${reply.thresholdMs / 1000} s`)
+  return passed(
+    `accepted: heartbeat every ${reply.intervalMs / 1000} s, failed after ${reply.thresholdMs / 1000} s of silence`,
+  )
 }
 
 export const checkBeat = async (session: Session, entity: SessionEntity, nowMs: () => number): Promise<Finding> => {
   const sentMs = performance.now()
   const reply = await session.beat(entity, Math.floor(nowMs()))
   if (reply.kind !== 'ack') return rejection('the heartbeat', reply)
-  return passed(`acknowledged in ${Math.round(performance.now() - sentMs)} ms, the instance is ${reply.status}`)
+  return passed(
+    `acknowledged in ${Math.round(performance.now() - sentMs)} ms, the instance is ${statusInWords(reply.status)}`,
+  )
 }
 
 const rejection = (what: string, reply: Reply): Finding => {

@@ -28,6 +28,14 @@ export const healthIn = ({
   return healthOf({ isActive: status === 'active', isSuspect: suspect === true, inactiveReason })
 }
 
+/** Returns the `status` of the API as people read it. It does not say "healthy", because a suspect instance is `active` too. */
+export const statusInWords = (status: string): string => STATUS_WORDS.get(status) ?? status
+
+const STATUS_WORDS: ReadonlyMap<string, string> = new Map([
+  ['active', 'running'],
+  ['inactive', 'not running'],
+])
+
 export const healthInWords = ({ is, cause }: Health): string =>
   cause === undefined ? stateInWords(is) : `${stateInWords(is)} (${cause})`
 

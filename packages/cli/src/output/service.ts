@@ -1,6 +1,6 @@
 /** Text about services. */
 import type { NewSecret, Service } from '@rollcall/client'
-import { isServerName } from '@rollcall/protocol'
+import { isServerName, parseFqan } from '@rollcall/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Context, Views } from '../program/context.ts'
 import { shellQuote, withVariables } from './shell-quote.ts'
@@ -19,6 +19,12 @@ export const mcpNameOption = (): Option =>
 export const fullNameOf = ({ name, developer_handle: handle }: Pick<Service, 'name' | 'developer_handle'>): string =>
   handle === undefined ? name : `${handle}/${name}`
 
+/** Returns `TEAM/NAME` for the `fqan` of the API, which starts with the host of the registry. */
+export const teamAndNameIn = (fqan: string): string => {
+  const parts = parseFqan(fqan)
+  return parts === undefined ? fqan : `${parts.handle}/${parts.name}`
+}
+
 /** Says who else claims the name without a handle. */
 export const rivalLine = (service: Service): string | undefined => {
   const { name, name_rival: rival } = service
@@ -26,7 +32,8 @@ export const rivalLine = (service: Service): string | undefined => {
   const other = `${fullNameOf(rival)} (${rival.id})`
   if (service.holds_name)
     return `${other} claimed the name ${name} earlier, and gets it when your older instances of that name are gone`
-  const own = service.developer_handle === undefined ? `HANDLE/${name}, once you have a handle` : fullNameOf(service)
+  const own =
+    service.developer_handle === undefined ? `TEAM/${name}, once your key has a team name` : fullNameOf(service)
   return `${other} holds the name ${name}; callers reach this service as ${own}`
 }
 

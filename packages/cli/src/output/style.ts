@@ -21,6 +21,6 @@ export const styleFor = (stream: { readonly isTTY?: boolean }, environment: Envi
 
 /** Colors a status: green if healthy, yellow if degraded, else red. */
 export const statusStyle = (style: Style, status: string): string => {
-  if (status === 'active' || status === 'alive') return style.green(status)
-  return status === 'inactive' || status === 'suspect' ? style.yellow(status) : style.red(status)
+  if (status === 'running' || status === 'alive') return style.green(status)
+  return status === 'not running' || status === 'suspect' ? style.yellow(status) : style.red(status)
 }

@@ -59,7 +59,7 @@ export const variantLines = ({ disagree, variants }: ToolsAnswer, style: Style):
     const ids = `${instances.slice(0, 2).join(', ')}${total > 2 ? ', …' : ''}`
     return `  ${shortHash(hash)}  ${countText(count, 'tool')} on ${countText(total, 'instance')}: ${ids}`
   })
-  return [style.yellow('the active instances disagree about their tools:'), ...lines, '']
+  return [style.yellow('the running instances disagree about their tools:'), ...lines, '']
 }
 
 /** Marks words as `git diff --word-diff` does, so that the changes show without colors too. */

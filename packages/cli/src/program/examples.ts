@@ -30,7 +30,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'audit log': ['rollcall audit log --service payments/checkout --since 7d'],
   'token mint': [
     'rollcall token mint --cluster --data ./data --scope search --expires 30d --note portal',
-    'rollcall token mint --cluster --data ./data --scope register --handle payments',
+    'rollcall token mint --cluster --data ./data --scope register --team payments',
     'rollcall token mint --file ./tokens --note "for the pager"',
     'rollcall token mint --file ./tokens --scope read --note prometheus',
   ],
@@ -92,7 +92,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     `rollcall call tides high_water --data '{"port":"Oslo"}'`,
   ],
   history: ['rollcall history shop/checkout --since 30d', 'rollcall history weather --json'],
-  watch: ['rollcall watch', 'rollcall watch --entity weather'],
+  watch: ['rollcall watch', 'rollcall watch --service weather'],
   can: ['rollcall can support payments/ledger:refund', 'rollcall can payments/ledger'],
   resolve: ['rollcall resolve shop/checkout'],
   doctor: ['rollcall doctor shop/checkout', 'rollcall doctor --editor claude-code'],

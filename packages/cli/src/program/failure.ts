@@ -3,6 +3,7 @@ import { errorSpec, RollcallError } from '@rollcall/client'
 import { ERRORS, type ErrorCode, type Failure, type JsonObject } from '@rollcall/protocol'
 import { UsageError } from '@rollcall/watcher/input'
 import { CommanderError } from 'commander'
+import { statusInWords } from '../output/health.ts'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 import type { ChangesSoFar } from './changes.ts'
 
@@ -193,7 +194,7 @@ export const reportText = (report: Report): string => {
 /** Lists the candidates of an ambiguous argument, one per line. */
 export const candidateLines = ({ candidates = [] }: Report): readonly string[] =>
   candidates.map(({ entity_id: id, name, status, entity_url: url = '' }) =>
-    `  ${id}  ${status}  ${name}  ${url}`.trimEnd(),
+    `  ${id}  ${statusInWords(status)}  ${name}  ${url}`.trimEnd(),
   )
 
 const sentence = (text: string): string => (/[.!?…)]$/.test(text) ? text : `${text}.`)

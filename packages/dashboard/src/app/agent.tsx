@@ -243,7 +243,7 @@ const Facts = ({ entity, card, live, nowMs }: FactsProps) => {
     ['Updated', entity.updated_at === entity.registered_at ? undefined : clockTime(entity.updated_at, nowMs)],
     ['Category', entity.category],
     ['Tags', entity.tags.length === 0 ? undefined : <LongText key="tags" text={entity.tags.join(', ')} chars={160} />],
-    ['Developer', entity.developer_handle ?? entity.developer_id],
+    entity.developer_handle === undefined ? ['Key', entity.developer_id] : ['Team', entity.developer_handle],
     ['Full name', entity.fqan],
     ['Id', entity.entity_id],
   ]

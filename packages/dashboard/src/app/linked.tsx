@@ -84,7 +84,7 @@ export const LinkedAgent = ({ id, registry }: { id: string; registry: string }) 
         <Section title="Linked registry">
           <p>
             This agent is registered at {registry}. This node has verified the signatures of its record. It cannot check
-            its status and handle.
+            its status and the name of its team.
           </p>
         </Section>
         <Section title="Use it">
@@ -109,8 +109,8 @@ export const LinkedAgent = ({ id, registry }: { id: string; registry: string }) 
                   <LongText key="tags" text={entity.tags.join(', ')} chars={160} />
                 ),
               ],
-              ['Handle', word('developer_handle', entity.developer_handle)],
-              ['Developer', word('developer_id', entity.developer_id)],
+              ['Team', word('developer_handle', entity.developer_handle)],
+              ['Key', word('developer_id', entity.developer_id)],
               ['Id', entity.entity_id],
             ]}
           />

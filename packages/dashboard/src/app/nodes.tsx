@@ -111,8 +111,8 @@ const current =
 
 const COLUMNS: readonly (readonly [string, (node: ClusterNode, cluster: Cluster, nowMs: number) => string])[] = [
   ['State', nodeState],
-  ['Active', current(({ entities }) => count(entities.active))],
-  ['Inactive', current(({ entities }) => count(entities.inactive))],
+  ['Running', current(({ entities }) => count(entities.active))],
+  ['Not running', current(({ entities }) => count(entities.inactive))],
   ['Connected', ({ attached_entities }) => count(attached_entities)],
   ['Content', current(({ digest }) => digest.slice(0, 8))],
   ['Last heard', ({ self, last_seen }, _, nowMs) => (self ? 'this node' : ago(last_seen, nowMs))],

@@ -17,8 +17,8 @@ const TAGS = 12
 /** Parameters of the URL that narrow the search. */
 const FILTERS = ['q', 'category', 'tag'] as const
 const STATUSES = [
-  ['active', 'Active'],
-  ['inactive', 'Inactive'],
+  ['active', 'Running'],
+  ['inactive', 'Not running'],
   ['any', 'All'],
 ] as const
 
@@ -197,7 +197,7 @@ const NothingFound = ({ url, inactive }: { url: URL; inactive: number }) => {
     return (
       <p>
         <Link class="inline" href={pathWith(url, { status: 'any' })}>
-          {plural(inactive, 'inactive instance')} {inactive === 1 ? 'matches' : 'match'}.
+          {plural(inactive, 'instance')} {inactive === 1 ? 'matches, but is' : 'match, but are'} not running.
         </Link>
       </p>
     )

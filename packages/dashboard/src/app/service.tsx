@@ -221,7 +221,7 @@ const Facts = ({ service, nowMs }: { service: ServiceDetail; nowMs: number }) =>
           ['Protocol', service.protocols.join(', ')],
           ['Earlier secrets expire', overlap.map((until) => clockTime(until, nowMs)).join(', ')],
           [
-            'Inactive instances expire after',
+            'Stopped and failed instances expire after',
             expireSeconds === 0
               ? undefined
               : `${duration(1_000 * expireSeconds)}, unless a team's watcher keeps them registered`,

@@ -197,7 +197,7 @@ export const UNROUTED = 'Its token was revoked, and an admin took it out of rout
 const GOODBYES: Readonly<Record<string, string>> = { check_failed: 'Its check failed', exited: 'Its program exited' }
 
 const REMOVALS: Readonly<Record<string, string>> = {
-  expired: 'Removed because it stayed inactive.',
+  expired: 'Removed because it did not run for too long.',
   revoked: 'Removed because its secret was rotated, or its service removed.',
   removed: 'Removed by the operator.',
   unused: 'Removed because it never sent a heartbeat.',
@@ -268,12 +268,12 @@ const EVENT_WORDS: Readonly<Record<string, string>> = {
   service_created: 'was created as a service',
   service_updated: 'was updated as a service',
   service_removed: 'was removed as a service',
-  developer_registered: 'registered as a developer',
-  developer_updated: 'updated the developer record',
-  developer_deregistered: 'was deregistered as a developer',
-  handle_claimed: 'claimed the handle',
-  handle_lost: 'lost the handle to an older claim',
-  handle_released: 'released the handle',
+  developer_registered: 'registered as a team',
+  developer_updated: 'updated the record of the team',
+  developer_deregistered: 'was deregistered as a team',
+  handle_claimed: 'claimed the team name',
+  handle_lost: 'lost the team name to an older claim',
+  handle_released: 'released the team name',
   name_registered: 'took the name',
   name_lost: 'lost the name to an older claim',
   name_released: 'released the name',

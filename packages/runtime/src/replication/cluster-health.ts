@@ -63,7 +63,7 @@ export class ClusterHealth {
     const alive = members.filter((member) => this.#isAlive(member))
     const disagreements = [
       ...(state.ready ? [] : ['this node has not synced yet']),
-      ...(this.#init.dormant.isBehind ? ['this node is still fetching purged tombstones'] : []),
+      ...(this.#init.dormant.isBehind ? ['this node is still fetching the records of old removals'] : []),
       ...members.flatMap((member) => this.#disagreement(member)),
     ]
     const unreachable = this.addressProblems()
@@ -122,7 +122,7 @@ export class ClusterHealth {
     if (isRefused(state, id)) return [`${status.name} is refused`]
     if (hasFailingStore(member)) return [`${status.name} cannot use its store`]
     if (!status.ready) return [`${status.name} is still syncing`]
-    if (member.report?.lacksDormant === true) return [`${status.name} is still fetching purged tombstones`]
+    if (member.report?.lacksDormant === true) return [`${status.name} is still fetching the records of old removals`]
     if (status.full) return [`${status.name} is full and rejects registrations`]
     const difference = this.#isCompared(member) ? agreement.differenceFrom(member) : 'none'
     if (difference === 'none') return []

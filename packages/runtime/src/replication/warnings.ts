@@ -98,11 +98,11 @@ const localData = ({ state, settings }: Node): ClusterWarning[] => {
   const { self, inherited, dormant } = state
   const warnings: ClusterWarning[] = []
   if (inherited.size > 0) {
-    const text = `${inherited.size} entities or developers on ${settings.name} have data of an earlier release that other nodes do not receive; \`rollcall node check\` lists them`
+    const text = `${inherited.size} instances or teams on ${settings.name} have data of an earlier release that other nodes do not receive; \`rollcall node check\` lists them`
     warnings.push({ kind: 'inherited_data', nodes: [self], text })
   }
   if (dormant.total.count >= (settings.dormantMax ?? Number.POSITIVE_INFINITY)) {
-    const text = `${settings.name} deletes its oldest purged tombstones, so a node with very old data could bring entities back; raise limits.dormant_tombstones`
+    const text = `${settings.name} deletes its oldest records of removals, so a node with very old data could bring removed instances back; raise limits.dormant_tombstones`
     warnings.push({ kind: 'dormant_limit', nodes: [self], text })
   }
   return warnings

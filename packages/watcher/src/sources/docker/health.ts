@@ -48,7 +48,9 @@ export class Inspector {
       signal.throwIfAborted()
       // The id in the path would make a new warning for each container.
       const reason = (error instanceof Error ? error.message : String(error)).replace(/^\/\S+/, 'it')
-      this.#warn(`cannot inspect containers at ${this.#engine.host}: ${reason}; an unhealthy one may stay active`)
+      this.#warn(
+        `cannot inspect containers at ${this.#engine.host}: ${reason}; an unhealthy one may go on getting requests`,
+      )
     }
     return containers.map((container) => {
       const status = this.#inspected.get(String(container.Id))?.status
