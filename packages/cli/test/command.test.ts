@@ -25,20 +25,7 @@ describe('command line', () => {
     atDesk(async (desk) => {
       const help = await desk.call(['--help'])
       assert.equal(help.code, 0)
-      for (const verb of [
-        'node',
-        'keys',
-        'whoami',
-        'register',
-        'update',
-        'deregister',
-        'run',
-        'search',
-        'info',
-        'watch',
-      ]) {
-        assert.match(help.stdout, new RegExp(`^ +${verb}\\b`, 'm'))
-      }
+      assert.match(help.stdout, /^Usage: rollcall/)
       const { version: expected } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'))
       for (const form of ['--version', 'version']) {
         const version = await desk.call([form])

@@ -9,6 +9,7 @@ import { describeProgram } from '@rollcall/cli'
  */
 const LINES = `
 version
+help
 completion bash
 whoami
 search

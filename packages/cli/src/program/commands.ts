@@ -1,5 +1,6 @@
 /** Table of commands. Each is implemented in the file of its name, which is loaded only when it is needed. */
 
+import { KEY_FILES_HEADING } from './help.ts'
 import type { Commands, Verb } from './program.ts'
 
 export type LoadVerb = () => Promise<Verb>
@@ -124,8 +125,9 @@ export const COMMANDS: Commands<LoadVerb> = {
     },
     completion: async () => (await import('../commands/completion.ts')).completion,
     version: async () => (await import('../commands/version.ts')).version,
+    help: async () => (await import('../commands/help.ts')).help,
   },
-  'With key files, in the terms of the API:': {
+  [KEY_FILES_HEADING]: {
     register: async () => (await import('../commands/register.ts')).register,
     update: async () => (await import('../commands/update.ts')).update,
     deregister: async () => (await import('../commands/deregister.ts')).deregister,

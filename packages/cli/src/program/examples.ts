@@ -83,6 +83,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'rollcall login --device',
     'rollcall login payments/boards',
   ],
+  help: ['rollcall help service allow', 'rollcall help key-files'],
   links: ['rollcall links'],
   info: ['rollcall info shop/checkout', 'rollcall info weather --all-nodes', 'rollcall info e97f14'],
   tools: ['rollcall tools weather', 'rollcall tools shop/checkout --diff'],

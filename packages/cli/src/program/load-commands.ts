@@ -47,6 +47,6 @@ export const loadAllCommands = (): Promise<Commands> => mapValues(COMMANDS, (sec
 export const loadCommands = async ([first = '', second]: readonly string[]): Promise<Commands> => {
   if (first === '--version' || first === '-V') return {}
   const name = ALIASES[first] ?? first
-  const entry = name === 'completion' ? undefined : ENTRIES.get(name)
+  const entry = name === 'completion' || name === 'help' ? undefined : ENTRIES.get(name)
   return entry === undefined ? loadAllCommands() : { '': { [name]: await loadEntry(entry, second) } }
 }

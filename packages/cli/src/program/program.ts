@@ -4,6 +4,7 @@ import { type Argument, Command, type Option, type OutputConfiguration } from 'c
 import { VERSION } from '../version.ts'
 import type { CommonOptions, Context } from './context.ts'
 import { EXAMPLES } from './examples.ts'
+import { mainHelp, rejectUnknownVerb } from './help.ts'
 import { collect } from './options.ts'
 
 /**
@@ -79,7 +80,12 @@ export const makeProgram = (
       else addGroup(name, one)
     }
   }
-  program.commandsGroup('For scripts and shells:').helpCommand('help [command]', 'print the help of a command')
+  program.helpInformation = () => mainHelp(program)
+  // Commander would answer `serach --help` with the main help, as if nothing were wrong.
+  program.addHelpText('beforeAll', ({ command }) => {
+    rejectUnknownVerb(command, command.args[0])
+    return ''
+  })
   return program
 }
 
