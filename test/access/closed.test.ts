@@ -156,7 +156,7 @@ test('the relay tells a stranger nothing about a name or an id', async () => {
 test('a refusal says how to get a token, and the status of every node names the address', async () => {
   const { status, text } = await ask(`${edge.url}/v1/services`)
   assert.equal(status, 401)
-  assert.match(text, /rollcall token mint --cluster --scope search/)
+  assert.match(text, /rollcall token mint --scope search/)
   await until(30_000, 'the report of the edge node', async () => {
     const { stdout } = await cluster.command('status', { ROLLCALL_TOKEN: inUrl })
     return /edge has lately refused requests without a token from 127\.0\.0\.1/.test(stdout)

@@ -103,7 +103,8 @@ test('P4d: outside a team an update needs no token, so only a new registration b
 })
 
 test("the revocation of a node's own token fails while an instance that it registered gets requests", async () => {
-  const file = `--data ${join(cluster.folder, 'a')}`
+  const data = join(cluster.folder, 'a')
+  const file = `--data ${data} --file ${join(data, 'admin-tokens')}`
   const mintOwn = async () => JSON.parse(await done(`token mint ${file} --json`))
   const [used, unused, agent] = [await mintOwn(), await mintOwn(), new ZyndAgent('pager')]
   const client = new RollcallClient({ registries: [a.url], signer: agent.signer, token: used.token })

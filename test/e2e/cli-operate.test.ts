@@ -33,7 +33,7 @@ test('a token can drain the node and revert it, is not shown in the list, and is
     const file = desk.path('admin', 'tokens')
     const config = ['--set', `security.admin_token_file=${file}`]
     const unset = await desk.call(['token', 'list'])
-    assert.deepEqual([unset.code, /no node has its data in/.test(unset.stderr)], [2, true])
+    assert.deepEqual([unset.code, /no cluster key at/.test(unset.stderr)], [2, true])
     await withCluster(1, [...FAST, `security.admin_token_file=${file}`], async (cluster) => {
       const { url } = cluster.node(0)
       const drain = (token: string) => desk.call(['node', 'drain', '--registry', url, '--token', token])

@@ -48,7 +48,7 @@ describe('command line', () => {
     [['--registry', 'ftp://x', 'search'], /is not an http or https URL/],
     [['node', 'check', '--set', 'heartbeat.color=red'], /heartbeat\.color/],
     [['node', 'config', 'show', '--set', 'nonsense'], /section\.key=value/],
-    [['node', 'drain'], /needs an admin token.*token mint --cluster --scope admin/],
+    [['node', 'drain'], /needs an admin token.*`rollcall token mint` creates/],
     [['node', 'drain', '--token', '“rca_a”'], /invalid token: .* without quotes/],
     [['remove', ID, '--older-than', '30d'], /--older-than, .* have no effect on ids/],
     [['remove', '--deregistered', '--search', 'spam'], /--search cannot be used/],

@@ -102,6 +102,8 @@ test(
       ROLCALL_KEY: 'k',
       ROLLCALL_NODE: 'a',
     }
+    mkdirSync(desk.path('data'))
+    writeFileSync(desk.path('data', 'admin-tokens'), '')
     for (const command of ['node check', 'node config show', 'token list', 'context list']) {
       const { code, stderr } = await desk.call(command.split(' '), environment)
       assert.equal(code, 0, stderr)

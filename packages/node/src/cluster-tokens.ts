@@ -6,7 +6,7 @@ import { CLUSTER_TOKEN_PREFIX, fail, ok, type Result } from '@rollcall/protocol'
 
 const cannotCheck = (reason: string): Failure => fail('node_not_ready', `cannot check the token: ${reason}`)
 
-/** Accepts the tokens of `rollcall token mint --cluster`, and their children. */
+/** Accepts the tokens that the cluster key has signed, and their children. */
 export const clusterTokens = (
   cluster: Pick<Cluster, 'tokens' | 'readiness' | 'knowsRevocations'>,
   clock: Clock,

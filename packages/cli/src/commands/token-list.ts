@@ -1,38 +1,91 @@
 import type { TokenJson } from '@rollcall/answers'
+import { RollcallError } from '@rollcall/client'
 import { underParents } from '@rollcall/utils'
 import type { Command } from 'commander'
-import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
+import { hasGivenToken } from '../credentials/admin-token.ts'
+import {
+  atOwnNode,
+  ownTokenFile,
+  type TokenFileOptions,
+  tokenFile,
+  withTokenFileOptions,
+} from '../credentials/admin-token-file.ts'
+import { hasClusterKey } from '../credentials/cluster-key.ts'
 import { listClusterTokens } from '../credentials/cluster-tokens.ts'
 import { table } from '../output/table.ts'
 import type { Context, Views } from '../program/context.ts'
+import { CommandError, UsageError } from '../program/failure.ts'
+
+interface ListViews extends Views {
+  readonly json: readonly unknown[]
+}
 
 /** `rollcall token list`: lists the ids, scopes and notes of tokens. The tokens themselves are not stored. */
 export const tokenList = (command: Command) => {
-  withTokenFileOptions(command.description('list the tokens of a node or of the cluster'))
-  return async (context: Context, options: TokenFileOptions): Promise<undefined> => {
-    if (options.cluster === true)
-      return void context.result(clusterViews(context, await listClusterTokens(context, options)))
-    const file = await tokenFile(context, options)
-    const { listTokens } = await import('@rollcall/node/admin-tokens')
-    const tokens = listTokens(file).map(({ id, scope, createdAt, note }) => ({
-      id,
-      scope,
-      created_at: createdAt,
-      note,
-    }))
-    const rows = tokens.map(({ id, scope, created_at, note }) => [id, scope, created_at, note])
-    context.result({
-      json: tokens,
-      quiet: tokens.map(({ id }) => id),
-      human:
-        tokens.length === 0
-          ? [`no tokens in ${file}; --cluster lists those of the cluster`]
-          : table(['ID', 'SCOPE', 'CREATED', 'NOTE'], rows),
-    })
+  withTokenFileOptions(
+    command.description("list the tokens of the cluster, and on a node's machine also those of that node"),
+    {
+      cluster: 'list only the tokens of the cluster, and fail if they cannot be read',
+      file: 'list only the tokens of a single node, from this admin token file',
+    },
+  )
+  return async (given: Context, options: TokenFileOptions): Promise<undefined> => {
+    const context = await atOwnNode(given, options)
+    const isOfNode = options.file !== undefined
+    context.result(await (isOfNode ? nodeViews(await tokenFile(context, options)) : allViews(context, options)))
   }
 }
 
-const clusterViews = (context: Context, tokens: readonly TokenJson[]): Views => {
+const allViews = async (context: Context, options: TokenFileOptions): Promise<Views> => {
+  const file = options.cluster === true ? undefined : await ownTokenFile(context, options)
+  if (file === undefined) return clusterViews(context, await listClusterTokens(context, options))
+  const own = await nodeViews(file)
+  const tokens = await clusterTokensIfAny(context, options)
+  if (tokens === undefined) return own
+  const cluster = clusterViews(context, tokens)
+  if (own.json.length === 0) return cluster
+  return {
+    json: [...cluster.json, ...own.json],
+    quiet: [...cluster.quiet, ...own.quiet],
+    human: [...cluster.human, '', ...own.human],
+  }
+}
+
+/** The tokens of a node can be listed while it is stopped, and without a credential. */
+const clusterTokensIfAny = async (
+  context: Context,
+  options: TokenFileOptions,
+): Promise<readonly TokenJson[] | undefined> => {
+  const hasKey = await hasClusterKey(context, options)
+  if (!hasKey && !hasGivenToken(context)) {
+    context.warn("the cluster's tokens are not listed: that needs the cluster key, or the token or login of an admin")
+    return undefined
+  }
+  try {
+    // Here --data names the node, and does not insist on its key.
+    return await listClusterTokens(context, hasKey ? options : {})
+  } catch (error) {
+    if (!(error instanceof RollcallError || error instanceof CommandError || error instanceof UsageError)) throw error
+    context.warn(`the cluster's tokens are not listed: ${error.message}`)
+    return undefined
+  }
+}
+
+const nodeViews = async (file: string): Promise<ListViews> => {
+  const { listTokens } = await import('@rollcall/node/admin-tokens')
+  const tokens = listTokens(file).map(({ id, scope, createdAt, note }) => ({ id, scope, created_at: createdAt, note }))
+  const rows = tokens.map(({ id, scope, created_at, note }) => [id, scope, created_at, note])
+  return {
+    json: tokens,
+    quiet: tokens.map(({ id }) => id),
+    human:
+      tokens.length === 0
+        ? [`no tokens in ${file}`]
+        : [`only at the node that reads ${file}:`, ...table(['ID', 'SCOPE', 'CREATED', 'NOTE'], rows)],
+  }
+}
+
+const clusterViews = (context: Context, tokens: readonly TokenJson[]): ListViews => {
   const hasTools = tokens.some(({ tools }) => tools !== undefined)
   const rows = underParents(tokens).map((token) => [
     token.parent === undefined ? token.id : `└ ${token.id}`,

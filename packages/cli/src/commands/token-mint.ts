@@ -1,8 +1,15 @@
 import { fitsInUrl, LIMITS, SCOPES, type Scope, type Selection } from '@rollcall/protocol'
 import type { Command } from 'commander'
-import { type TokenFileOptions, tokenFile, withTokenFileOptions } from '../credentials/admin-token-file.ts'
+import {
+  atOwnNode,
+  ownTokenFile,
+  type TokenFileOptions,
+  tokenFile,
+  withTokenFileOptions,
+} from '../credentials/admin-token-file.ts'
+import { hasClusterKey } from '../credentials/cluster-key.ts'
 import { mintClusterToken, notesOn, unprintedAdvice } from '../credentials/new-token.ts'
-import { findParent } from '../credentials/parent.ts'
+import { findParent, hasParent } from '../credentials/parent.ts'
 import { lifetimeMs, limitedScopes, scopeOption, toolsOption } from '../credentials/token-options.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
@@ -18,26 +25,55 @@ interface Options extends TokenFileOptions {
 
 /** `rollcall token mint`: creates a token and prints it once. Nodes store only its hash. */
 export const tokenMint = (command: Command) => {
-  withTokenFileOptions(command.description('create a token; it is shown only once'))
+  command
+    .description(
+      "create a token that all nodes accept, and show it once; on a node's machine without the cluster key or a parent, only that node accepts it",
+    )
     .option('--note <text>', 'purpose of the token, shown by `token list`', '')
-    .addOption(scopeOption(SCOPES, 'Without --cluster, only admin (the default) and read are allowed'))
-    .option('--team <team>', 'with --cluster: name or id of the team for which the token acts; repeatable', collect)
+    .addOption(scopeOption(SCOPES, 'Default: admin. A token of a single node has admin or read'))
+    .option('--team <team>', 'name or id of the team for which the token acts; repeatable', collect)
     .addOption(toolsOption())
     .option(
       '--expires <time>',
-      'with --cluster: lifetime, such as 12h or 30d (default: until revoked, and 90d for the child of a parent)',
+      'lifetime, such as 12h or 30d (default: until revoked, and 90d for the child of a parent)',
       lifetimeMs,
     )
+  withTokenFileOptions(command, {
+    cluster: 'without the cluster key or a parent, fail instead of creating a token of a single node',
+    file: 'create a token of a single node, in this admin token file',
+  })
   keepOlderName(command, '--team', '--handle')
   return async (context: Context, options: Options): Promise<undefined> => {
-    await (options.cluster === true ? mintForCluster(context, options) : mintForNode(context, options))
+    if (options.file !== undefined) {
+      if (!fitsOneNode(options))
+        throw new UsageError(
+          'a token of a single node has the scope admin or read, and no --team, --tools or --expires; leave out --file.',
+        )
+      const file = await tokenFile(context, options)
+      context.note(await mintForNode(context, options, file))
+      return
+    }
+    const atNode = await atOwnNode(context, options)
+    const file = await fallbackFile(atNode, options)
+    if (file === undefined) return void (await mintForCluster(atNode, options))
+    // A warning shows with --quiet too, where a script may expect a token for all nodes.
+    context.warn(`this machine has no valid cluster key, so ${await mintForNode(context, options, file)}`)
   }
+}
+
+const fitsOneNode = ({ scope = ['admin'], team, tools, expires }: Options): boolean =>
+  (scope.join() === 'admin' || scope.join() === 'read') && (team ?? tools ?? expires) === undefined
+
+/** Returns the token file of this machine's node, if nothing here can sign a token of the cluster and one of that node will do. */
+const fallbackFile = async (context: Context, options: Options): Promise<string | undefined> => {
+  if (options.cluster === true || !fitsOneNode(options)) return undefined
+  if (hasParent(context, options) || (await hasClusterKey(context, options))) return undefined
+  return ownTokenFile(context, options)
 }
 
 const mintForCluster = async (context: Context, options: Options): Promise<void> => {
   const { expires, tools } = options
-  const scope = tools === undefined ? options.scope : limitedScopes(options.scope)
-  if (scope === undefined) throw new UsageError(`a token of the cluster needs --scope: ${SCOPES.join(', ')}.`)
+  const scope: readonly Scope[] = tools === undefined ? (options.scope ?? ['admin']) : limitedScopes(options.scope)
   const parent = await findParent(context, options, scope.includes('mint'))
   const teams = options.team ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
   if (parent === undefined && teams.length > 0 && scope.includes('admin'))
@@ -53,21 +89,16 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
     quiet: [token],
     human: [token],
     notes: [
-      `token ${id} may ${scope.join(', ')} on every node${expiresAt ? ` until ${expiresAt}` : ''}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
+      `the token ${id} with the ${scope.length === 1 ? 'scope' : 'scopes'} ${scope.join(', ')} works at all nodes until ${expiresAt ?? 'it is revoked'}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
       ...notesOn(minted),
       ...(isForZynd ? [`for Zynd's SDKs, which send no token: ZYND_REGISTRY_URL=${zyndUrl}`] : []),
     ],
   })
 }
 
-const mintForNode = async (context: Context, options: Options): Promise<void> => {
-  const [scope = 'admin', ...more] = options.scope ?? []
-  if ((scope !== 'admin' && scope !== 'read') || more.length > 0)
-    throw new UsageError('a token of one node has the scope admin or read; pass --cluster for others.')
-  if (options.team !== undefined || options.expires !== undefined)
-    throw new UsageError('--team and --expires need --cluster.')
-  if (options.tools !== undefined) throw new UsageError('--tools needs --cluster.')
-  const file = await tokenFile(context, options)
+/** Prints the token. Returns the sentence that says where it works. */
+const mintForNode = async (context: Context, options: Options, file: string): Promise<string> => {
+  const scope = options.scope?.includes('read') ? 'read' : 'admin'
   const { mintToken } = await import('@rollcall/node/admin-tokens')
   const { token, entry } = mintToken(file, options.note, scope)
   const { id, createdAt, note } = entry
@@ -78,7 +109,5 @@ const mintForNode = async (context: Context, options: Options): Promise<void> =>
     quiet: [token],
     human: [token],
   })
-  context.note(
-    `saved the hash of token ${id} in ${file}; the token is not shown again. Nodes that use this file accept it immediately`,
-  )
+  return `the token ${id} with the scope ${scope} works only at the node that reads ${file}; it is not shown again`
 }

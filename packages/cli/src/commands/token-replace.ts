@@ -131,7 +131,7 @@ export const tokenReplace = (
 const keptAmong = (children: readonly TokenJson[], named: readonly string[] | undefined): readonly TokenJson[] => {
   const unknown = named?.find((id) => !children.some((child) => child.id === id))
   if (unknown !== undefined)
-    throw new UsageError(`${unknown} is no valid child of this token; \`rollcall token list --cluster\` shows them.`)
+    throw new UsageError(`${unknown} is no valid child of this token; \`rollcall token list\` shows them.`)
   const kept = children.filter(({ id }) => named?.includes(id) ?? true)
   if (kept.length > KEPT_CHILDREN_MAX)
     throw new UsageError(`a successor keeps at most ${KEPT_CHILDREN_MAX} children; name them with --keep.`)
@@ -148,7 +148,7 @@ const findLive = (context: Context, all: readonly TokenJson[], id: string): Toke
     return refuse(
       'not_found',
       EXIT.notFound,
-      `the cluster has no token ${id}, or it is revoked; see \`rollcall token list --cluster\``,
+      `the cluster has no token ${id}, or it is revoked; see \`rollcall token list\``,
     )
   if (token.parent !== undefined)
     return refuse(

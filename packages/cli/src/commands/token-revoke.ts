@@ -1,6 +1,6 @@
 import { CLUSTER_TOKEN_PREFIX, foldText, quoteText } from '@rollcall/protocol'
 import { type Command, Option } from 'commander'
-import { type TokenFileOptions, withTokenFileOptions } from '../credentials/admin-token-file.ts'
+import { atOwnNode, type TokenFileOptions, withTokenFileOptions } from '../credentials/admin-token-file.ts'
 import { isClusterTokenId, listClusterTokens } from '../credentials/cluster-tokens.ts'
 import { type RevokeOptions, revokeWithInstances } from '../credentials/token-instances.ts'
 import { endLogins } from '../login/end-logins.ts'
@@ -35,6 +35,10 @@ export const tokenRevoke = (command: Command) => {
         '<id>',
         'id of the token, as shown by `token list`, a token of the cluster itself, or ISSUER#SUB to end the logins of a person',
       ),
+    {
+      cluster: 'revoke only a token of the cluster',
+      file: 'admin token file, for a token of a single node (default: that of the node)',
+    },
   )
     .option(
       '--remove-instances',
@@ -54,10 +58,10 @@ export const tokenRevoke = (command: Command) => {
     if (!isId) await refuseNote(context, id, options)
     const isOfCluster =
       !id.includes('#') && (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
-    if (isOfCluster) return revokeWithInstances(context, id, options)
+    if (isOfCluster) return revokeWithInstances(await atOwnNode(context, options), id, options)
     if (options.removeInstances)
       throw new UsageError(
-        '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list --cluster` shows the ids.',
+        '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list` shows the ids.',
       )
     if (id.includes('#')) return endLogins(context, id, options)
     const { revokeNodeToken } = await import('../credentials/revoke-node-token.ts')

@@ -1,25 +1,27 @@
 /** Locates the admin token file of a node from the options or the node configuration. */
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { originsOfNode } from '@rollcall/identity/node'
 import { type Command, Option } from 'commander'
-import { type DataOptions, nodeConfig, withDataOptions } from '../local/data-folder.ts'
+import { type DataOptions, dataFolder, nodeConfig, withDataOptions } from '../local/data-folder.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import { DEFAULT_REGISTRY } from '../remote/registry.ts'
+import { hasGivenToken } from './admin-token.ts'
+import { namesKey } from './cluster-key.ts'
 
 export interface TokenFileOptions extends DataOptions {
   readonly file?: string
   readonly cluster?: true
 }
 
-export const withTokenFileOptions = (command: Command): Command =>
+/** @param help what each option means for this command. */
+export const withTokenFileOptions = (
+  command: Command,
+  help: { readonly cluster: string; readonly file: string },
+): Command =>
   withDataOptions(
-    command
-      .addOption(
-        new Option(
-          '--cluster',
-          'tokens of all nodes instead of one; creating one needs the cluster key or a parent',
-        ).conflicts('file'),
-      )
-      .option('--file <file>', 'admin token file (default: that of the node)'),
+    command.addOption(new Option('--cluster', help.cluster).conflicts('file')).option('--file <file>', help.file),
   )
 
 /** @throws UsageError if the configuration is invalid or the node has no data directory yet. */
@@ -31,4 +33,28 @@ export const tokenFile = async (context: Context, options: TokenFileOptions): Pr
   if (security.adminTokenFile === '' && !existsSync(node.dataDir))
     throw new UsageError(`no node has its data in ${node.dataDir}: pass --data DIR, --config FILE or --file FILE.`)
   return adminTokenFile(config)
+}
+
+/**
+ * Returns the token file of the node on this machine, if there is one. Any folder is not enough: it may be one whose cluster key
+ * is in the safe. @throws UsageError if the configuration is invalid.
+ */
+export const ownTokenFile = async (context: Context, options: DataOptions): Promise<string | undefined> => {
+  const { adminTokenFile } = await import('@rollcall/node/admin-tokens')
+  const { MEMBERSHIP_FILE } = await import('@rollcall/data/files')
+  const config = await nodeConfig(context, options)
+  const file = adminTokenFile(config)
+  const hasNode = config.security.adminTokenFile !== '' || existsSync(join(config.node.dataDir, MEMBERSHIP_FILE))
+  return hasNode || existsSync(file) ? file : undefined
+}
+
+/**
+ * Returns the context for the node that runs in the data directory, unless the user has chosen a registry. `token mint --data DIR`
+ * thus works at any port. A user's token goes there only if the user has named that directory.
+ */
+export const atOwnNode = async (context: Context, options: TokenFileOptions): Promise<Context> => {
+  if (options.file !== undefined || context.registries.source !== 'default') return context
+  if (hasGivenToken(context) && !namesKey(context, options)) return context
+  const urls = originsOfNode(await dataFolder(context, options))
+  return urls.length === 0 || urls.includes(DEFAULT_REGISTRY) ? context : context.at(urls)
 }

@@ -17,7 +17,7 @@ export const adminToken = async (context: Context, what: string, needs = 'an adm
   const given = await givenToken(context)
   if (given !== undefined) return given
   throw new UsageError(
-    `${what} needs ${needs}: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint --cluster --scope admin\` creates a token for all nodes.`,
+    `${what} needs ${needs}: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint\` creates such a token.`,
   )
 }
 

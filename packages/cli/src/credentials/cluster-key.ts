@@ -64,6 +64,17 @@ export const clusterKey = async (context: Context, options: DataOptions): Promis
   return key
 }
 
+/** Like `clusterKey`, but returns false if the key is missing, or cannot be used. */
+export const hasClusterKey = async (context: Context, options: DataOptions): Promise<boolean> => {
+  try {
+    await clusterKey(context, options)
+    return true
+  } catch (error) {
+    if (error instanceof UsageError) return false
+    throw error
+  }
+}
+
 /**
  * For reads that a token allows too. Unless the options name the key, it is optional, and used only at this machine: the
  * registry of someone else could repeat the request here.

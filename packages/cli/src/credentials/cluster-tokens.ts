@@ -34,9 +34,7 @@ export const liveChildrenIn = (tokens: readonly TokenJson[], parentId: string, n
 export const clusterTokenId = (text: string): string => {
   const id = text.startsWith(CLUSTER_TOKEN_PREFIX) ? tokenIdOf(hashOfToken(withoutTeamKey(text))) : text.toLowerCase()
   if (isClusterTokenId(id)) return id
-  throw new UsageError(
-    `invalid id: expected ${TOKEN_ID_CHARS} hexadecimal digits from \`rollcall token list --cluster\`.`,
-  )
+  throw new UsageError(`invalid id: expected ${TOKEN_ID_CHARS} hexadecimal digits from \`rollcall token list\`.`)
 }
 
 export const revokeClusterToken = (

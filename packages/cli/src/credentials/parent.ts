@@ -37,6 +37,19 @@ export const createParentKey = async (
   return { path, publicKey: pair.publicKey }
 }
 
+/** Returns the user's token, if it could be a parent, and the options do not name the cluster key instead. */
+const candidateOf = (context: Context, options: DataOptions) => {
+  const token = tokenWithoutLogin(context)
+  if ((options.data ?? options.config) !== undefined || !token?.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
+  const id = tokenIdOf(hashOfToken(withoutTeamKey(token)))
+  const path = keyPathOf(context, id)
+  return { token, id, path, hasKey: context.hasKeyOption || existsSync(path) }
+}
+
+/** Returns true if the user has a token and a key file for it. Only a node can tell whether they are valid. */
+export const hasParent = (context: Context, options: DataOptions): boolean =>
+  candidateOf(context, options)?.hasKey === true
+
 /**
  * Returns the parent that signs the new token, or undefined if the cluster key does. That is the user's token if its key file
  * is there, unless the options name the cluster key, or the new token is a parent itself.
@@ -46,11 +59,10 @@ export const findParent = async (
   options: DataOptions,
   makesParent: boolean,
 ): Promise<Parent | undefined> => {
-  const token = tokenWithoutLogin(context)
-  if ((options.data ?? options.config) !== undefined || !token?.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
-  const id = tokenIdOf(hashOfToken(withoutTeamKey(token)))
-  const path = keyPathOf(context, id)
-  if (makesParent || !(context.hasKeyOption || existsSync(path))) {
+  const candidate = candidateOf(context, options)
+  if (candidate === undefined) return undefined
+  const { token, id, path, hasKey } = candidate
+  if (makesParent || !hasKey) {
     const hint = makesParent
       ? 'Only the cluster key gives the scope mint.'
       : `If your token has the scope mint, pass its key file as --key, or put it at ${path}.`

@@ -16,7 +16,7 @@ export const revokeNodeToken = async (
   const file = await tokenFile(context, options).catch((error: unknown) => {
     if (!(error instanceof UsageError)) throw error
     throw new UsageError(
-      `${id} is not the id of a token of the cluster, which \`rollcall token list --cluster\` shows. If it is that of a single node: ${error.message}`,
+      `${id} is not the id of a token of the cluster, which \`rollcall token list\` shows. If it is that of a single node: ${error.message}`,
     )
   })
   const revoked = listTokens(file).find((token) => token.id === id)
@@ -24,7 +24,7 @@ export const revokeNodeToken = async (
     throw new LocalError({
       ok: false,
       code: 'not_found',
-      message: `no token ${id} in ${file}; \`rollcall token list --cluster\` shows the ids of the tokens of teams. To end a person's logins, pass ISSUER#SUB`,
+      message: `no token ${id} in ${file}; \`rollcall token list\` shows the ids. To end a person's logins, pass ISSUER#SUB`,
     })
   revokeToken(file, id)
   context.changed(`revoked the token ${id}`)

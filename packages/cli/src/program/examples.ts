@@ -29,9 +29,9 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'token revoke': ['rollcall token revoke 4f0c9a1e77b2 --data ./data --remove-instances'],
   'audit log': ['rollcall audit log --service payments/checkout --since 7d'],
   'token mint': [
-    'rollcall token mint --cluster --data ./data --scope search --expires 30d --note portal',
-    'rollcall token mint --cluster --data ./data --scope register --team payments',
-    'rollcall token mint --file ./tokens --note "for the pager"',
+    'rollcall token mint --data ./data --expires 90d --note on-call',
+    'rollcall token mint --data ./data --scope search --expires 30d --note portal',
+    'rollcall token mint --data ./data --scope register --team payments',
     'rollcall token mint --file ./tokens --scope read --note prometheus',
   ],
   'service allow': [

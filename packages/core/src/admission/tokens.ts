@@ -222,7 +222,7 @@ export const revocationProblem = (
 ): Failure | undefined => {
   const revoked = tokens.isRevoked(id)
   if (tokens.get(id) !== undefined && !revoked) return undefined
-  const cause = revoked ? 'it is revoked already' : 'see `rollcall token list --cluster`'
+  const cause = revoked ? 'it is revoked already' : 'see `rollcall token list`'
   return fail('not_found', `the cluster has no token ${id}; ${cause}`, { revoked })
 }
 

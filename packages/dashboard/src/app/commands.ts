@@ -85,7 +85,7 @@ export const tokenCommands = (origin: string): readonly Snippet[] => [
   },
   {
     label: 'Create a token of an admin',
-    text: `rollcall token mint --cluster --scope admin --note NOTE --expires 90d --registry ${origin}`,
+    text: `rollcall token mint --scope admin --note NOTE --expires 90d --registry ${origin}`,
   },
   { label: 'Replace a token, and keep its accounts', text: `rollcall token replace ID --registry ${origin}` },
 ]

@@ -157,7 +157,7 @@ const revocationOf = (registry: Registry, caller: Principal, id: string): Result
   // The same for a typo and for the token of another, so that it tells nobody which ids exist.
   if (denial !== undefined)
     return isOfParent
-      ? fail('forbidden', `your token has no child ${id}; \`rollcall token list --cluster\` shows its children`)
+      ? fail('forbidden', `your token has no child ${id}; \`rollcall token list\` shows its children`)
       : denial
   // The caller may be repeating a revocation that had not spread.
   if (tokens.isRevoked(id)) return ok({ drafts: [], deeds: [] })

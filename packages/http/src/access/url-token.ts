@@ -18,7 +18,7 @@ const NOT_OF_ZYND = fail(
 )
 const TOO_STRONG = fail(
   'forbidden',
-  "Zynd's clients print their URL, so a token in it must have no team, no key, and no scope but search and register. Revoke this one, and create another with `rollcall token mint --cluster --scope search,register`",
+  "Zynd's clients print their URL, so a token in it must have no team, no key, and no scope but search and register. Revoke this one, and create another with `rollcall token mint --scope search,register`",
 )
 
 /** Moves the token from the URL into a header, before anything can log the URL or pass it on. Returns the remaining URL. */

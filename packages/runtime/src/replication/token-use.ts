@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000
 const IN_USE_MS = DAY_MS
 const NAMED_MAX = 20
 export const MINTED_SHARE = 0.8
-const ADMIN_EXPIRES = 'an admin token is in use and expires soon; `rollcall token list --cluster` shows which one'
+const ADMIN_EXPIRES = 'an admin token is in use and expires soon; `rollcall token list` shows which one'
 
 export class TokenUse {
   readonly #state: RegistryState

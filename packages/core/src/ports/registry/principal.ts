@@ -62,7 +62,7 @@ export const scopeDenial = (principal: Principal, scope: Scope, why: string): Fa
   if (principal.rejection !== undefined) return principal.rejection
   if (principal === ANONYMOUS) {
     const scopes = scope === 'search' ? scope : `search,${scope}`
-    const remedy = `An operator creates one with \`rollcall team token TEAM\`, or \`rollcall token mint --cluster --scope ${scopes}\``
+    const remedy = `An operator creates one with \`rollcall team token TEAM\`, or \`rollcall token mint --scope ${scopes}\``
     const message = `missing token: expected Authorization: Bearer with the scope ${scope}; ${why}. ${remedy}`
     return fail('unauthenticated', message, { scope })
   }
