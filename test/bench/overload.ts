@@ -123,7 +123,7 @@ const measure = async (
       what: '… to the capacity',
       value: (searches.served + registrations.served) / seconds / capacity,
       unit: '×',
-      goal: { is: 'at least', value: 0.75 },
+      goal: { is: 'at least', value: 0.8 },
     },
     {
       what: '… to the mean of the capacities before and afterwards',

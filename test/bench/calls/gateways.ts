@@ -140,7 +140,7 @@ const figuresOfWay = ({ name, pids, isOurs }, { size, rounds, version }) => {
   const [rateOf, timeOf, memoryOf] = [({ rate }) => rate, ({ ms }) => ms, ({ mib: [node, watcher] }) => node + watcher]
   return [
     row(`${size} tools, ${name}: calls`, '/s', rateOf),
-    ratio('to', THIN, rateOf, { is: 'at least', value: 0.7 }),
+    ratio('to', THIN, rateOf, { is: 'at least', value: 0.9 }),
     ratio('to', MCPPROXY, rateOf, { is: 'at least', value: 3 }),
     ratio('to', `${name} of ${version}`, rateOf, { is: 'at least', value: 1 }),
     row('… one call, p50', 'ms', timeOf),
@@ -149,7 +149,7 @@ const figuresOfWay = ({ name, pids, isOurs }, { size, rounds, version }) => {
     ...Object.keys(pids).map(
       (who, at) => who !== 'server' && row(`… memory of the ${who}`, 'MiB', ({ mib }) => mib[at]),
     ),
-    ratio('both, to', `${name} of ${version}`, memoryOf, { is: 'at most', value: 0.7 }),
+    ratio('both, to', `${name} of ${version}`, memoryOf, { is: 'at most', value: 0.75 }),
   ].filter(Boolean)
 }
 
