@@ -1,7 +1,7 @@
 /**
  * Runs the checks (types, format and lint, rules) and the tests.
  *
- *   npm test                     the checks and the quick tests; test-files.ts selects them
+ *   npm test                     the checks and the quick tests; test-files.ts explains the tiers
  *   npm test -- --no-checks      only the quick tests
  *   npm test -- gossip e2e/      all test files whose path contains one of these words, without the checks
  *   npm run test:all             the checks and all tests, with more cases of property tests and more simulator seeds

@@ -8,7 +8,7 @@ import { listRepo, repoRoot } from '../scripts/repo.ts'
 import { isTestFile, mayBeSkipped, partOf } from '../scripts/test-files.ts'
 
 /** Runs seeds with all checkers. */
-const SIMULATION = 'packages/simulator/test/ordinary.test.ts'
+const SIMULATION = 'packages/simulator/test/ordinary.slow.test.ts'
 
 const read = (path) => readFileSync(join(repoRoot, path), 'utf8')
 const files = listRepo(isTestFile)
@@ -76,12 +76,12 @@ test('.ci/run starts each part of the suite once, apart from the faults', () => 
 
 test('.ci/run checks the install of README, durability, liveness, personal accounts and calls', () => {
   const promised = [
-    'test/clients/same-as-direct.test.ts',
-    'test/e2e/calls-under-kills.test.ts',
-    'test/e2e/durability.test.ts',
-    'test/e2e/git-install.test.ts',
-    'test/e2e/liveness.test.ts',
-    'test/story/own-accounts.test.ts',
+    'test/clients/same-as-direct.slow.test.ts',
+    'test/e2e/calls-under-kills.slow.test.ts',
+    'test/e2e/durability.slow.test.ts',
+    'test/e2e/git-install.install.test.ts',
+    'test/e2e/liveness.slow.test.ts',
+    'test/story/own-accounts.slow.test.ts',
   ]
   assert.deepEqual(promised.filter(runsInCi), promised)
 })

@@ -54,7 +54,9 @@ const STAND_INS = /\b(?:WebSocketServer|fastify|createGateway|createRuntime|crea
 
 test('Toy servers in tests: the end-to-end tests start the command that ships, and nothing in its place', () => {
   // A hostile peer is a member of the mesh that attacks nodes and stands in for none. The clock of a machine can be stepped only within one process.
-  const ends = readRepo((path) => /^test\/e2e\/.+(?<!hostile-peer|mesh-member|laptop-sleep\.test)\.ts$/.test(path))
+  const ends = readRepo((path) =>
+    /^test\/e2e\/.+(?<!hostile-peer|mesh-member|laptop-sleep\.slow\.test)\.ts$/.test(path),
+  )
   assert.deepEqual(
     ends.filter(({ text }) => STAND_INS.test(text)).map(({ path }) => path),
     [],

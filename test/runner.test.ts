@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, test } from 'node:test'
-import { inStartOrder, isAllowedSkip, isQuick, isTestFile } from '../scripts/test-files.ts'
+import { inStartOrder, isAllowedSkip, isQuick, isTestFile, partOf } from '../scripts/test-files.ts'
 import { runLane } from '../scripts/test-process.ts'
 import { conclude, type FileResult, type MaySkip } from '../scripts/test-totals.ts'
 
@@ -119,12 +119,13 @@ test('a run succeeds only with tests, without failed checks and without skipped 
   assert.equal(conclusionOf(skipping('only root can change owners'), [], isAllowedSkip).succeeded, true)
 })
 
-test('the quick suite has the tests of packages and the main job, and the full suite starts with real processes', () => {
+test('the name of a file says its tier, and the full suite starts with real processes', () => {
   const quick = ['packages/utils/test/a.test.ts', 'packages/core/test/deep/a.test.ts', 'test/e2e/main-job.test.ts']
-  const slow = ['packages/simulator/test/pinned.test.ts', 'test/deploy/a.test.ts']
+  const slow = ['packages/simulator/test/pinned.faults.test.ts', 'test/deploy/a.slow.test.ts']
   const others = ['test/compose/a.test.ts', 'test/bench/a.test.ts', 'packages/core/src/a.test.ts', 'test/a.ts']
   const all = [...quick, ...slow]
   assert.deepEqual([...all, ...others].filter(isTestFile), all)
   assert.deepEqual(all.filter(isQuick), quick)
-  assert.deepEqual(inStartOrder(all), [quick[2], slow[1], slow[0], quick[1], quick[0]])
+  assert.deepEqual(slow.map(partOf), ['faults', 'main'])
+  assert.deepEqual(inStartOrder(all), [quick[2], slow[1], slow[0], quick[0], quick[1]])
 })

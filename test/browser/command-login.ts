@@ -1,4 +1,4 @@
-/** The steps of keycloak.test.ts for `rollcall login` and `rollcall logout`. */
+/** The steps of keycloak.faults.test.ts for `rollcall login` and `rollcall logout`. */
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
 import type { Desk, Running } from '../../packages/cli/test/command.ts'

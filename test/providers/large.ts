@@ -164,7 +164,7 @@ export const LARGE = {
     service: () => ({ ...KNOWN, login_parameters: { resource: '' } }),
     registry: { settings: WITH_ID_TOKEN },
   },
-  // keycloak/keycloak (offline.adoc, mcp-authz-server.adoc). test/browser/keycloak.test.ts runs the real one.
+  // keycloak/keycloak (offline.adoc, mcp-authz-server.adoc). test/browser/keycloak.faults.test.ts runs the real one.
   Keycloak: {
     issuerPath: '/realms/staff',
     documents: [`/realms/staff${OPENID}`, `${OAUTH}/realms/staff`],

@@ -1,4 +1,4 @@
-/** Tests the tokens of issuers with an injected clock. test/browser/login.test.ts has the real provider. */
+/** Tests the tokens of issuers with an injected clock. test/browser/login.slow.test.ts has the real provider. */
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

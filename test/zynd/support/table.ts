@@ -84,4 +84,4 @@ export const withTable = (page: string, tests: readonly Cited[]): string =>
 
 /** Files whose tests belong to the contract; this module's own test is none of them. */
 export const isContractTest = (path: string): boolean =>
-  /^test\/zynd\/(?:sections\/[^/]+|[^/]+\.test)\.ts$/.test(path) && path !== 'test/zynd/table.test.ts'
+  /^test\/zynd\/(?:sections\/[^/]+|[^/]+\.test)\.ts$/.test(path) && path !== 'test/zynd/table.slow.test.ts'

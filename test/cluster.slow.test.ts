@@ -1,4 +1,4 @@
-/** Unit tests of `rollcall dev`; test/e2e/cluster.test.ts runs it. */
+/** Unit tests of `rollcall dev`; test/e2e/cluster.slow.test.ts runs it. */
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

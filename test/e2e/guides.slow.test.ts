@@ -1,6 +1,6 @@
 /**
  * Follows the guides for a team and a developer, that for an HTTP API and the recipe, on one node. Only addresses and paths differ. Each test builds on
- * the earlier ones. company.test.ts follows the guide for an operator.
+ * the earlier ones. company.slow.test.ts follows the guide for an operator.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -62,7 +62,7 @@ const OURS = {
   'rollcall node start': `exec rollcall node start --http 127.0.0.1:${httpPort} --mesh /ip4/127.0.0.1/tcp/${meshPort}/ws`,
   'rollcall run': 'exec rollcall run',
   'npx ': '',
-  // git-install.test.ts runs this.
+  // git-install.install.test.ts runs this.
   'npm install --allow-git=root git+URL': '',
 }
 

@@ -1,4 +1,4 @@
-/** Nodes that are open by name, asked with the headers that browsers send. test/browser/foreign-page.test.ts has a real one. */
+/** Nodes that are open by name, asked with the headers that browsers send. test/browser/foreign-page.slow.test.ts has a real one. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'

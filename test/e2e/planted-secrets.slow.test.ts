@@ -1,6 +1,6 @@
 /**
  * Plants a distinct secret in each place where a user can put one, lets real processes run and fail, and searches all that they say and
- * keep. login-secrets.test.ts does the same for the accounts that people connect.
+ * keep. login-secrets.slow.test.ts does the same for the accounts that people connect.
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
