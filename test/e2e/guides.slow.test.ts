@@ -126,7 +126,7 @@ test('a developer connects an editor, and can call only what the team has allowe
     (await own.client.listTools()).tools.map(({ name }) => name),
     ['list_invoices'],
   )
-  assert.match(await follow(team, blocksOf('audit', 'Who called')[0]), /desk-2/)
+  assert.match(await follow(team, blocksOf('audit', 'Who called what\n')[0]), /desk-2/)
 })
 
 test('a team offers the chosen operations of an HTTP API', async (t) => {
