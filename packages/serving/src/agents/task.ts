@@ -369,7 +369,9 @@ export class AgentTask {
 
   #take(update: Update): void {
     const turn = this.#turn
+    const wasLone = turn.isOneMessage && !this.isNamed
     const report = turn.take(update)
+    if (wasLone) this.#memory.plainMessages = 'several'
     for (const waiter of this.#waiters) waiter.hasHeard = true
     this.#heardMs = performance.now()
     const seen = this.#memory.seen.peek(this)
@@ -427,8 +429,8 @@ export class AgentTask {
 
   /** Closes a stream that stays silent although the agent has finished, or is gone. */
   async #checkStream(signal: AbortSignal): Promise<void> {
-    // By A2A, a plain message without a task is a whole answer, and its SDKs read no further. So only the pause below waits for more.
-    const isWhole = this.#turn.isOneMessage && !this.isNamed
+    const isLone = this.#turn.isOneMessage && !this.isNamed
+    const isWhole = isLone && this.#memory.plainMessages === 'one'
     if (!isWhole && performance.now() - this.#heardMs < QUIET_MS) return
     const [turn, checkedMs] = [this.#turn, performance.now()]
     this.#heardMs = checkedMs
@@ -437,6 +439,7 @@ export class AgentTask {
     // The last events may be on their way.
     await pause(systemClock, POLL_MS.max, signal)
     if (signal.aborted || this.#heardMs !== checkedMs) return
+    if (isLone && this.#memory.plainMessages === 'unknown') this.#memory.plainMessages = 'one'
     const isNews = status !== undefined && !turn.isStale(status)
     if (!isNews && turn.endsWithMessage) this.#end({ ...turn.complete(), caution: LEFT_OPEN }, true)
     else if ((isNews && status.state !== 'working') || ('reason' in read && read.reason instanceof Unreachable))
