@@ -1,14 +1,18 @@
-/** Connects 10,000 instances to one of three nodes with default times, counts false suspicions, and then kills that node. */
+/** Connects 10,000 instances to one of three nodes with default times, and counts false suspicions or kills that node. */
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes, untilEqual } from './bench-node.ts'
+import { inTurns } from './in-turns.ts'
 import { CommandProcess } from './load/command-process.ts'
 import type { CrowdCommand } from './load/crowd.ts'
 
+const SERVICES = 2_000
 const INSTANCES_EACH = 5
+const COUNT = SERVICES * INSTANCES_EACH
+const LOOK_UP = '… slowest look-up at the others'
 const INTERVAL_MS = 30_000
 /** A socket with this many instances is never silent long enough for a ping. */
 const SHARED = 20
@@ -70,7 +74,7 @@ const attached = async (node: BenchNode): Promise<number> => {
   return nodes.find(({ self }) => self)?.attached_entities ?? 0
 }
 
-const killNode = async ([killed, ...others]: readonly BenchNode[], count: number): Promise<Figure[]> => {
+const killNode = async ([killed, ...others]: readonly BenchNode[]): Promise<Figure[]> => {
   const before = await suspicions(others)
   await killed?.stop()
   let longestMs = 0
@@ -80,7 +84,7 @@ const killNode = async ([killed, ...others]: readonly BenchNode[], count: number
     longestMs = Math.max(longestMs, performance.now() - startedMs)
     await pause(250)
     const moved = (await Promise.all(others.map(attached))).reduce((sum, one) => sum + one)
-    return moved >= count && (await sumOf(others, 'rollcall_suspects')) === 0
+    return moved >= COUNT && (await sumOf(others, 'rollcall_suspects')) === 0
   })
   return [
     {
@@ -89,68 +93,74 @@ const killNode = async ([killed, ...others]: readonly BenchNode[], count: number
       unit: 's',
       goal: { is: 'at most', value: 30 },
     },
-    { what: '… slowest look-up at the others', value: longestMs, unit: 'ms' },
+    { what: LOOK_UP, value: longestMs, unit: 'ms' },
     { what: '… suspicions at the others', value: (await suspicions(others)) - before, unit: '' },
   ]
 }
 
-const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
-  const [services, quietMs] = [2_000, quick ? 60_000 : 900_000]
-  const count = services * INSTANCES_EACH
-  const all = await BenchNodes.of(3, NO_LIMITS)
+/** Starts three nodes and registers the instances. `connect` attaches them all to the first node. */
+const startCrowd = async (ending: AsyncDisposableStack, root?: string) => {
+  const { nodes } = ending.adopt(await BenchNodes.of(3, NO_LIMITS, root), (all) => all.stop())
   const crowd = new CommandProcess<CrowdCommand>(new URL('./load/crowd.ts', import.meta.url))
-  try {
-    const { nodes } = all
-    await Promise.all(
-      nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })),
-    )
-    for (const node of nodes) await until(60_000, 'a ready node', async () => (await fetch(`${node.url}/ready`)).ok)
-    const [home] = nodes
-    if (home === undefined) throw new Error('no node')
-    await crowd.do({ type: 'register', url: home.url, services, instancesEach: INSTANCES_EACH })
-    await untilEqual(nodes, 120_000)
-    const connect = async (perSocket: number): Promise<void> => {
-      await crowd.do({ type: 'connect', urls: nodes.map(({ url }) => url), perSocket, overMs: INTERVAL_MS })
-      await until(
-        60_000,
-        'all instances at one node',
-        async () => (await attached(home)) === count || (await pause(1_000, false)),
-      )
-    }
-    say(`${count} instances registered; ${SHARED} on each socket, which needs no pings`)
-    await connect(SHARED)
-    const shared = await cpuShare(home, 2 * INTERVAL_MS)
-    say(`one socket each, for ${quietMs / 60_000} min`)
-    await connect(1)
-    const alone = await cpuShare(home, quietMs)
-    const pings = await pingShare(home, quick ? 2 : 4)
-    const quiet = await suspicions(nodes)
-    say('busy machine')
-    const routes = await routesWhileBusy(nodes, 2 * INTERVAL_MS)
-    const busy = (await suspicions(nodes)) - quiet
+  ending.defer(() => crowd.end())
+  await Promise.all(
+    nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })),
+  )
+  for (const node of nodes) await until(60_000, 'a ready node', async () => (await fetch(`${node.url}/ready`)).ok)
+  const [home] = nodes
+  await crowd.do({ type: 'register', url: home.url, services: SERVICES, instancesEach: INSTANCES_EACH })
+  await untilEqual(nodes, 120_000)
+  const connect = async (perSocket: number): Promise<void> => {
+    await crowd.do({ type: 'connect', urls: nodes.map(({ url }) => url), perSocket, overMs: INTERVAL_MS })
     await until(
-      120_000,
-      'no suspect',
-      async () => (await sumOf(nodes, 'rollcall_suspects')) === 0 || (await pause(1_000, false)),
+      60_000,
+      'all instances at one node',
+      async () => (await attached(home)) === COUNT || (await pause(1_000, false)),
     )
-    say('killing the node')
-    return [
-      { what: 'quiet machine: suspicions at all nodes', value: quiet, unit: '', goal: { is: 'at most', value: 0 } },
-      { what: '… CPU time of the node', value: alone, unit: '% of a core' },
-      { what: '… for pings', value: pings, unit: '% of a core', goal: { is: 'at most', value: 5 } },
-      { what: `… with ${SHARED} instances on each socket`, value: shared, unit: '% of a core' },
-      { what: 'busy machine: suspicions at all nodes', value: busy, unit: '' },
-      { what: '… services without a route', value: services - routes, unit: '', goal: { is: 'at most', value: 0 } },
-      ...(await killNode(nodes, count)),
-    ]
-  } finally {
-    await crowd.end()
-    await all.stop()
   }
+  return { nodes, home, connect }
+}
+
+const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
+  const quietMs = quick ? 60_000 : 900_000
+  await using ending = new AsyncDisposableStack()
+  const { nodes, home, connect } = await startCrowd(ending)
+  say(`${COUNT} instances registered; ${SHARED} on each socket, which needs no pings`)
+  await connect(SHARED)
+  const shared = await cpuShare(home, 2 * INTERVAL_MS)
+  say(`one socket each, for ${quietMs / 60_000} min`)
+  await connect(1)
+  const alone = await cpuShare(home, quietMs)
+  const pings = await pingShare(home, quick ? 2 : 4)
+  const quiet = await suspicions(nodes)
+  say('busy machine')
+  const routes = await routesWhileBusy(nodes, 2 * INTERVAL_MS)
+  const busy = (await suspicions(nodes)) - quiet
+  return [
+    { what: 'quiet machine: suspicions at all nodes', value: quiet, unit: '', goal: { is: 'at most', value: 0 } },
+    { what: '… CPU time of the node', value: alone, unit: '% of a core' },
+    { what: '… for pings', value: pings, unit: '% of a core', goal: { is: 'at most', value: 5 } },
+    { what: `… with ${SHARED} instances on each socket`, value: shared, unit: '% of a core' },
+    { what: 'busy machine: suspicions at all nodes', value: busy, unit: '' },
+    { what: '… services without a route', value: SERVICES - routes, unit: '', goal: { is: 'at most', value: 0 } },
+  ]
 }
 
 export const crowd: Bench = {
   name: 'crowd',
-  what: 'suspicions and pings with 10 000 connected instances, and the death of their node',
+  what: 'suspicions and pings with 10 000 connected instances',
   run,
+}
+
+export const crowdKill: Bench = {
+  name: 'crowd-kill',
+  argument: 'VERSION',
+  what: 'the death of a node with 10 000 connected instances, beside a release',
+  run: (options) =>
+    inTurns(options, { [LOOK_UP]: 0.1 }, async (root: string) => {
+      await using ending = new AsyncDisposableStack()
+      const { nodes, connect } = await startCrowd(ending, root)
+      await connect(1)
+      return await killNode(nodes)
+    }),
 }

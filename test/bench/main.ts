@@ -17,13 +17,14 @@ import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
 import { calls } from './calls.ts'
 import { churn } from './churn.ts'
-import { crowd } from './crowd.ts'
+import { crowd, crowdKill } from './crowd.ts'
 import { day } from './day.ts'
 import { dns } from './dns.ts'
 import { failover } from './failover.ts'
 import { files } from './files.ts'
 import { findModel } from './find-model.ts'
 import { findQuality, findTools } from './find-tools.ts'
+import { firstPage } from './first-page.ts'
 import { fleet } from './fleet.ts'
 import { growth } from './growth.ts'
 import { healing } from './heal.ts'
@@ -31,7 +32,7 @@ import { instructions } from './instructions.ts'
 import { links } from './links.ts'
 import { lists } from './lists.ts'
 import { lookup } from './lookup.ts'
-import { million } from './million.ts'
+import { firstStart, million } from './million.ts'
 import { overload } from './overload.ts'
 import { propagation } from './propagation.ts'
 import { relay } from './relay.ts'
@@ -61,6 +62,8 @@ const BENCHES: readonly Bench[] = [
   search,
   links,
   million,
+  firstStart,
+  firstPage,
   lists,
   dns,
   lookup,
@@ -71,6 +74,7 @@ const BENCHES: readonly Bench[] = [
   fleet,
   files,
   crowd,
+  crowdKill,
   failover,
   relay,
   ...calls,

@@ -14,6 +14,7 @@ import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { type Side, withBothTrees } from './bundles.ts'
+import { inTurns } from './in-turns.ts'
 import type { BeatsInput, BeatsOutput } from './load/beats.ts'
 import { inOtherProcess } from './load/other-process.ts'
 import { besideRelease } from './ratios.ts'
@@ -132,7 +133,7 @@ const prepare = async (node: BenchNode, { quick, say }: BenchOptions): Promise<(
   await copyEntries(await largeStore(count, say), node.dataDir, node.root)
   await writeStore(node.dataDir, beatingRows(beating), node.root)
   say('starting the node')
-  const first = await startTimes(node)
+  await startTimes(node)
   say('starting it again, with a saved search index')
   await node.stopGracefully()
   const registered = await startTimes(node)
@@ -157,7 +158,6 @@ const prepare = async (node: BenchNode, { quick, say }: BenchOptions): Promise<(
       { what: '… with entities that never sent one', value: registered.heartbeats, unit: 's' },
       { what: 'start until searches are answered', value: active.searches, unit: 's' },
       { what: '… with entities that never sent a heartbeat', value: registered.searches, unit: 's' },
-      { what: '… without a saved search index either', value: first.searches, unit: 's' },
       { what: 'resident memory', value: residentBytes / 2 ** 30, unit: 'GiB', goal: { is: 'at most', value: 4 } },
       ...alone,
       ...withHeartbeats,
@@ -187,4 +187,19 @@ export const million: Bench = {
   argument: 'VERSION',
   what: 'one node with a million entities, beside a release: start, memory, searches while 20 000 agents send heartbeats',
   run: (options) => withBothTrees(options.argument ?? '', (sides) => compare(sides, options)),
+}
+
+const UNTIL_SEARCHES = 'start until searches are answered'
+
+export const firstStart: Bench = {
+  name: 'first-start',
+  argument: 'VERSION',
+  what: 'the start of a node with a million entities and no saved search index, beside a release',
+  run: (options) =>
+    inTurns(options, { [UNTIL_SEARCHES]: 0.5 }, async (root: string) => {
+      await using ending = new AsyncDisposableStack()
+      const [node] = ending.adopt(await BenchNodes.of(1, SETTINGS, root), (all) => all.stop()).nodes
+      await copyEntries(await largeStore(options.quick ? 100_000 : 1_000_000, options.say), node.dataDir, root)
+      return [{ what: UNTIL_SEARCHES, value: (await startTimes(node)).searches, unit: 's' }]
+    }),
 }
