@@ -83,8 +83,7 @@ const killNode = async ([killed, ...others]: readonly BenchNode[]): Promise<Figu
     await Promise.all(others.map((node) => read(node, '/v1/services/service-0')))
     longestMs = Math.max(longestMs, performance.now() - startedMs)
     await pause(250)
-    const moved = (await Promise.all(others.map(attached))).reduce((sum, one) => sum + one)
-    return moved >= COUNT && (await sumOf(others, 'rollcall_suspects')) === 0
+    return (await sumOf(others, 'rollcall_sessions')) >= COUNT && (await sumOf(others, 'rollcall_suspects')) === 0
   })
   return [
     {

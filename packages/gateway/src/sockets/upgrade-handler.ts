@@ -95,18 +95,34 @@ export class UpgradeHandler {
     server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket, head))
   }
 
+  /** Does as little as possible before the turn: when a node dies, thousands of upgrades arrive in one iteration of the event loop. */
   #onUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     listenForErrors(socket)
     this.#pending.add(socket)
-    const { clock, random, settings } = this.#context
-    const caller = { address: addressOf(request, settings.http.trustProxy), requestId: requestIdOf(request, random) }
-    this.#context.unread.add(socket, caller.address)
-    // Replaces the header, so that it always holds the id of this request.
-    request.headers['x-request-id'] = caller.requestId
+    const { clock, random, settings, queue, unread } = this.#context
+    const address = addressOf(request, settings.http.trustProxy)
     const startedMs = clock.monotonicMs()
-    const route = parseUpgradeRoute(takeUrlToken(request), this.#modulePaths)
-    const upgrade = { request, socket, head, caller, route, startedMs }
-    void this.#handle(upgrade).finally(() => this.#pending.delete(socket))
+    const start = (refusal?: Failure): void => {
+      if (socket.destroyed) return void this.#pending.delete(socket)
+      unread.add(socket, address)
+      const caller = { address, requestId: requestIdOf(request, random) }
+      // Replaces the header, so that it always holds the id of this request.
+      request.headers['x-request-id'] = caller.requestId
+      const route = parseUpgradeRoute(takeUrlToken(request), this.#modulePaths)
+      const upgrade = { request, socket, head, caller, route, startedMs }
+      void this.#handle(upgrade, refusal).finally(() => this.#pending.delete(socket))
+    }
+    const refusal = this.#refusalOfTurn(address)
+    if (refusal !== undefined) start(refusal)
+    else if (!queue.enterUpgrade(start)) start(fail('overloaded', 'too many sockets wait at this node'))
+  }
+
+  /** The rate limit comes before the turn, so that one address cannot fill the line. */
+  #refusalOfTurn(address: string): Failure | undefined {
+    if (this.#context.isStopping()) return fail('node_not_ready', 'the node is stopping')
+    const waitSeconds = this.#context.limits.reads.take(limitKeyOf(address))
+    if (waitSeconds > 0) return this.#countRejected(rateLimited('too many requests from your address', waitSeconds))
+    return undefined
   }
 
   /** Terminates the pending upgrades. */
@@ -114,9 +130,9 @@ export class UpgradeHandler {
     for (const socket of this.#pending) socket.destroy()
   }
 
-  async #handle(upgrade: UpgradeRequest): Promise<void> {
+  async #handle(upgrade: UpgradeRequest, refusal: Failure | undefined): Promise<void> {
     try {
-      const admitted = await this.#admit(upgrade)
+      const admitted = refusal ?? (await this.#admit(upgrade))
       if (admitted.ok) this.#open(upgrade, admitted.value)
       else this.#reject(upgrade, admitted)
     } catch (error) {
@@ -127,15 +143,9 @@ export class UpgradeHandler {
 
   /** Checks if the upgrade is permitted. */
   async #admit({ request, caller, route }: UpgradeRequest): Promise<Result<Admitted>> {
-    const { limits, feeds, settings, routes, authenticator } = this.#context
-    if (this.#context.isStopping()) return fail('node_not_ready', 'the node is stopping')
-    const waitSeconds = limits.reads.take(limitKeyOf(caller.address))
-    if (waitSeconds > 0) return this.#countRejected(rateLimited('too many requests from your address', waitSeconds))
+    const { feeds, settings, routes, authenticator } = this.#context
     const declared = routes.find((one) => pathOfRoute(one) === route?.pattern)
     if (route === undefined || declared === undefined) return fail('not_found', 'no WebSocket endpoint at this path')
-    const turn = Promise.withResolvers<void>()
-    if (!this.#context.queue.enterUpgrade(turn.resolve)) return fail('overloaded', 'too many sockets wait at this node')
-    await turn.promise
     const principal = await authenticator.principalOf(request)
     const arrival = { raw: request, principal, forwarded: undefined }
     const denial = routeDenial(this.#context, arrival, declared)
