@@ -290,7 +290,7 @@ test('P4: the token of a team registers only under that team', async () => {
     await assert.rejects(as(stranger).register({ name: 'Eve' }), { code: 'forbidden' })
   }
   assert.match((await cluster.command('token list --cluster')).stdout, /register +bob /)
-  assert.match((await cluster.command('token mint --cluster --scope call --team eve')).stderr, /no team has the name/)
+  assert.match((await cluster.command('token mint --cluster --scope call --handle eve')).stderr, /no team has the name/)
 })
 
 test('P2: owners read and change their own entries without a token, and learn nothing of others', async () => {

@@ -143,7 +143,7 @@ test('an operator makes room on a full node, bans a stranger and registers a dev
   assert.equal((await late.register(url)).body.error, 'registry_full')
 
   await a.run('rollcall remove --deregistered', { '1d': '0s' })
-  await a.run('rollcall remove --not-running', { '30d': '0s' })
+  await a.run('rollcall remove --inactive', { '30d': '0s' })
   await a.run('rollcall remove --unused', { '10m': '0s' })
   // The node removes entries in batches and then notices that it has room.
   await until(10_000, 'room on the node', async () => (await late.register(url)).status === 201)

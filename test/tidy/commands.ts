@@ -52,7 +52,7 @@ export function misuse(program: CommandFacts, call: string): string | undefined 
   return undefined
 }
 
-const names = (option: OptionFacts): readonly string[] => [...option.names, ...option.olderNames]
+const names = (option: OptionFacts): readonly string[] => option.names
 
 export function deadCalls(files: readonly RepoFile[], program: CommandFacts): Finding[] {
   return files

@@ -98,6 +98,6 @@ describe('options of run', { concurrency: 3 }, () => {
     const team = desk.path('team.json')
     await desk.call(['keys', 'new', '--key', team])
     assert.equal((await desk.call(['register', '--name', 'older', '--url', url])).code, 0)
-    await desk.start(['run', '--developer-key', team]).printed(/--owner-key has no effect: /)
+    await desk.start(['run', '--developer-key', team]).printed(/--developer-key has no effect: /)
   })
 })

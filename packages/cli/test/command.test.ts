@@ -38,7 +38,7 @@ describe('command line', () => {
     [['dance'], /unknown command/],
     [['node'], /Usage: rollcall node/],
     [['search', '--color', 'red'], /unknown option/],
-    [['search', '--status', 'paused'], /Allowed choices are running, not-running, any/],
+    [['search', '--status', 'paused'], /Allowed choices are active, inactive, any/],
     [['search', '--limit', 'many'], /Expected a whole number/],
     [['name', 'bind'], /missing required argument/],
     [['register', '--name', 'weather'], /requires --name and --url/],

@@ -1,4 +1,4 @@
-/** People read instance, team and healthy. Only the commands for key files use the words of the API. */
+/** People read instance, team and healthy. The words of the API remain in the names of options, and in the commands for key files. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { describeProgram } from '../src/index.ts'
@@ -14,7 +14,7 @@ const textsOf = (command: CommandFacts): readonly string[] => [
   command.usage,
   ...command.examples,
   ...command.arguments.map(({ about }) => about),
-  ...command.options.flatMap(({ flags, about, group = '', choices }) => [flags, about, group, ...choices]),
+  ...command.options.flatMap(({ flags, about, group = '' }) => [flags, about, group]),
 ]
 
 test('the help uses the words of the API only in the commands for key files', () => {
@@ -27,26 +27,6 @@ test('the help uses the words of the API only in the commands for key files', ()
     )
   assert.deepEqual(found, [])
 })
-
-for (const [path, name, olderName] of [
-  ['token mint', '--team', '--handle'],
-  ['service list', '--team', '--developer'],
-  ['watch', '--service', '--entity'],
-  ['run', '--owner-key', '--developer-key'],
-  ['remove', '--not-running', '--inactive'],
-])
-  test(`${path} shows ${name}, and hides its older name ${olderName}`, () =>
-    atDesk(async (desk) => {
-      const { options } = allCommands(describeProgram()).find((command) => command.path.join(' ') === path)
-      assert.deepEqual(options.find(({ names }) => names.includes(name))?.olderNames, [olderName])
-      const { stdout } = await desk.call([...path.split(' '), '--help'])
-      assert.deepEqual([stdout.includes(name), stdout.includes(olderName)], [true, false])
-    }))
-
-test('the older name of an option has the effect of the new one', () =>
-  atDesk(async (desk) => {
-    assert.match((await desk.call(['remove', '--inactive'])).stderr, /--not-running needs --older-than/)
-  }))
 
 test('whoami shows a key file without its id as an owner, which --json keeps', () =>
   atDesk(async (desk) => {

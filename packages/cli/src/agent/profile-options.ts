@@ -61,11 +61,10 @@ export const withFieldOptions = (command: Command): Command =>
     .option('--label <key:value>', 'label by which callers can select it, empty to remove it; repeatable', collect)
     .option('--set <field=value>', 'set another field of the record, empty to remove it; repeatable', collect)
 
-/** @param ownerKey the option for the key file of the owner, which `register` names in the terms of the API. */
-export const withProfileOptions = (command: Command, ownerKey: Option): Command =>
+export const withProfileOptions = (command: Command): Command =>
   withFieldOptions(command)
     .addOption(typeOption())
-    .addOption(ownerKey)
+    .option('--developer-key <file>', 'key file that owns the instance, in place of a team')
     .option(
       '--index <n>',
       'index with which the key was derived from that of its owner (default: from the key file)',

@@ -44,7 +44,7 @@ export const runIdentity = async (
   if (secret === '') throw new UsageError('ROLLCALL_SERVICE is empty: set it to the secret of a service, or unset it.')
   if ((options.key ?? options.developerKey ?? options.index) !== undefined)
     throw new UsageError(
-      'an instance gets a new key at each start: omit --key, --owner-key and --index, or unset ROLLCALL_SERVICE.',
+      'an instance gets a new key at each start: omit --key, --developer-key and --index, or unset ROLLCALL_SERVICE.',
     )
   const { signer, serviceKey, name, serviceProof } = await keyOf(secret)
   requireAddress(name, target)

@@ -1,5 +1,5 @@
 import { nativeSigner } from '@rollcall/identity/node'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { type ProfileOptions, profileFields, withProfileOptions } from '../agent/profile-options.ts'
 import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { entityKey } from '../credentials/entity-key.ts'
@@ -9,10 +9,7 @@ import { UsageError } from '../program/failure.ts'
 /** `rollcall register`: registers the entity of the current key. */
 export const register = (command: Command) => {
   withTokenOption(
-    withProfileOptions(
-      command.description('register the entity of the current key; creates a missing key'),
-      new Option('--developer-key <file>', 'developer key that signs the developer proof of the entity'),
-    ),
+    withProfileOptions(command.description('register the entity of the current key; creates a missing key')),
   )
   return async (context: Context, options: ProfileOptions): Promise<undefined> => {
     const fields = profileFields(options)

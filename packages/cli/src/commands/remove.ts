@@ -16,7 +16,6 @@ import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.t
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { keepOlderName } from '../program/options.ts'
 import { allEntities, allTombstones } from '../remote/all-entries.ts'
 import { askAll } from '../remote/ask-all.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
@@ -25,7 +24,7 @@ import { whatEnds } from '../remote/what-ends.ts'
 
 interface RemoveOptions extends DataOptions, ConfirmOptions, StrictOptions {
   readonly unused?: true
-  readonly notRunning?: true
+  readonly inactive?: true
   readonly deregistered?: true
   readonly watcher?: string
   readonly olderThan?: string
@@ -33,7 +32,7 @@ interface RemoveOptions extends DataOptions, ConfirmOptions, StrictOptions {
   readonly search?: string
 }
 
-const KINDS = ['unused', 'notRunning', 'deregistered', 'watcher'] as const
+const KINDS = ['unused', 'inactive', 'deregistered', 'watcher'] as const
 type Kind = (typeof KINDS)[number]
 const OLDER_THAN = '10m'
 const NO_MATCH = {
@@ -48,7 +47,7 @@ export const remove = (command: Command) => {
   )
     .argument('[instance...]', `instances: ${ENTITY}; or ids of teams and keys`)
     .option('--unused', 'remove every instance that never sent a heartbeat')
-    .option('--not-running', 'remove every instance whose last heartbeat is older than --older-than')
+    .option('--inactive', 'remove every instance whose last heartbeat is older than --older-than')
     .option('--deregistered', 'free the capacity of instances that were deregistered')
     .option(
       '--watcher <name>',
@@ -56,21 +55,20 @@ export const remove = (command: Command) => {
     )
     .option(
       '--older-than <time>',
-      'minimum time since the registration, last heartbeat or deregistration; --not-running needs it (default: 10m; none with --watcher)',
+      'minimum time since the registration, last heartbeat or deregistration; --inactive needs it (default: 10m; none with --watcher)',
     )
     .option('--newer-than <time>', 'maximum time since then, such as 2h')
     .option('--search <text>', 'text in the name, summary, category, tags or URL; not with --deregistered')
-  keepOlderName(command, '--not-running', '--inactive')
   withStrictOption(command)
   return async (context: Context, texts: readonly string[], options: RemoveOptions): Promise<number> => {
     const [kind, ...others] = KINDS.filter((one) => options[one] !== undefined)
     if (others.length > 0 || (kind !== undefined) === texts.length > 0)
-      throw new UsageError('pass either ids, --unused, --not-running, --deregistered or --watcher')
+      throw new UsageError('pass either ids, --unused, --inactive, --deregistered or --watcher')
     const { olderThan, newerThan, search } = options
     if (kind === undefined && (olderThan ?? newerThan ?? search) !== undefined)
       throw new UsageError('--older-than, --newer-than and --search have no effect on ids')
-    if (kind === 'notRunning' && olderThan === undefined)
-      throw new UsageError('--not-running needs --older-than, for example 30d')
+    if (kind === 'inactive' && olderThan === undefined)
+      throw new UsageError('--inactive needs --older-than, for example 30d')
     // A tombstone has no texts.
     if (kind === 'deregistered' && search !== undefined)
       throw new UsageError('--search cannot be used with --deregistered')
@@ -101,7 +99,7 @@ export const remove = (command: Command) => {
         : [
             kind === 'watcher'
               ? `removed ${subjects.length} ${noun} of the watcher ${options.watcher}`
-              : `removed ${subjects.length} ${kind === 'notRunning' ? 'stopped or failed' : kind} ${noun}`,
+              : `removed ${subjects.length} ${kind === 'inactive' ? 'stopped or failed' : kind} ${noun}`,
           ]
     // A name or a text can be mistyped. Tidying up by age alone is done if nothing is that old.
     const mustMatch = options.strict === true || (options.watcher ?? search) !== undefined

@@ -1,5 +1,5 @@
 import { limitYoungGeneration } from '@rollcall/node/young-generation'
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { withEndpointOptions } from '../agent/endpoint-options.ts'
 import { withExposeOptions } from '../agent/expose.ts'
@@ -9,11 +9,8 @@ import { withTokenOption } from '../credentials/admin-token.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
 import type { Context } from '../program/context.ts'
 import { groupOptions } from '../program/option-groups.ts'
-import { keepOlderName } from '../program/options.ts'
 import { stopWithDev } from '../program/signals.ts'
 import { keepHeapSmall } from '../program/small-heap.ts'
-
-type Options = RunOptions & FleetOptions & { readonly ownerKey?: string }
 
 const OPTION_GROUPS = {
   'One server:': [
@@ -40,7 +37,7 @@ const OPTION_GROUPS = {
   'A watcher of a file:': ['--file', '--start'],
   'A watcher of Docker or Kubernetes:': ['--docker', '--kubernetes', '--team', '--callable-in', '--logins-in'],
   'Any watcher:': ['--watcher', '--logins-key'],
-  'In the terms of the API:': ['--set', '--type', '--owner-key', '--index'],
+  'In the terms of the API:': ['--set', '--type', '--developer-key', '--index'],
   'Options:': ['--token', '--refresh', '--timeout'],
 }
 
@@ -62,17 +59,14 @@ export const run = (command: Command) => {
       )
       .option('--foreground', 'let the command open /dev/tty, as for passwords; Ctrl-C then reaches it without a drain')
       .option('--keep-daemons', 'at the end, leave the processes running that the command started'),
-    new Option('--owner-key <file>', 'key file that owns the instance, in place of a team'),
   )
   withEndpointOptions(command)
   withExposeOptions(command)
   withTokenOption(command)
   withFleetOptions(command)
   groupOptions(command, OPTION_GROUPS)
-  keepOlderName(command, '--owner-key', '--developer-key')
   // Other commands start faster without the watcher.
-  return async (context: Context, words: readonly string[], { ownerKey, ...others }: Options): Promise<number> => {
-    const options = ownerKey === undefined ? others : { ...others, developerKey: ownerKey }
+  return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> => {
     stopWithDev()
     context.forgoAdminToken()
     if (!isFleet(options)) {

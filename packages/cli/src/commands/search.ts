@@ -37,7 +37,7 @@ const LISTED_MAX = 1_000
 const TOOL_CHARS_MAX = 64
 const TOOL_OPTIONS: readonly string[] = ['service', 'limit']
 const ONE_TOOL = '--tool takes the whole name of a tool; --tools searches tools by words'
-const STATUSES: readonly string[] = ['running', 'not-running', 'any']
+const STATUSES: readonly string[] = ['active', 'inactive', 'any']
 
 /** `rollcall search`: finds entities by words and filters. Lists them if no words are given. */
 export const search = (command: Command) => {
@@ -46,7 +46,7 @@ export const search = (command: Command) => {
     .description('search by words and filters; without any, list all services, worst first')
     .argument('[words...]', 'search words')
     .addOption(
-      new Option('--status <status>', 'not-running finds what has stopped or failed (default: running)')
+      new Option('--status <status>', '`inactive` finds what has stopped or failed (default: what runs)')
         .choices(STATUSES)
         .argParser(parseStatus),
     )
@@ -146,10 +146,10 @@ const unlessRefused = (error: unknown): undefined => {
   throw error
 }
 
-/** Returns the word of the API. Accepts that too, and the words of Zynd's clients. */
+/** Accepts the words of Zynd's clients too. */
 const parseStatus = (text: string): Status | 'any' => {
-  if (['running', 'active', 'online'].includes(text)) return 'active'
-  if (['not-running', 'inactive', 'offline'].includes(text)) return 'inactive'
+  if (['active', 'online'].includes(text)) return 'active'
+  if (['inactive', 'offline'].includes(text)) return 'inactive'
   if (['any', 'all'].includes(text)) return 'any'
   throw new InvalidArgumentError(`Allowed choices are ${STATUSES.join(', ')}.`)
 }

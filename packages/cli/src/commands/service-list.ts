@@ -6,12 +6,9 @@ import { fullNameOf } from '../output/service.ts'
 import { table } from '../output/table.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
-import { keepOlderName } from '../program/options.ts'
 import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 
-interface Options extends WatchOptions, Pick<ServicesQuery, 'implied'> {
-  readonly team?: string
-}
+type Options = WatchOptions & Pick<ServicesQuery, 'developer' | 'implied'>
 
 const PAGE = 1_000
 
@@ -20,17 +17,15 @@ export const serviceList = (command: Command) => {
   withWatchOption(
     command
       .description('list the services that a team or key has created, and their healthy instances')
-      .option('--team <team>', 'only services of the team with this name or id')
+      .option('--developer <team>', 'only services of the team with this name or id')
       .option('--implied', 'also list services that nobody created, such as those registered without a team'),
   )
-  keepOlderName(command, '--team', '--developer')
-  return (context: Context, { team, ...options }: Options): Promise<number> => {
-    const query = team === undefined ? options : { ...options, developer: team }
+  return (context: Context, options: Options): Promise<number> => {
     const client = context.client()
     return printAnswer(context, options, async (signal) => {
       const found = new Map<string, Service>()
       for (let offset = 0, total = 1; offset < total; offset += PAGE) {
-        const page = await client.services({ ...query, limit: PAGE, offset }, { signal })
+        const page = await client.services({ ...options, limit: PAGE, offset }, { signal })
         for (const service of page.services) found.set(service.service_id, service)
         total = page.services.length === 0 ? 0 : page.total
       }

@@ -13,12 +13,12 @@ import { findParent, hasParent } from '../credentials/parent.ts'
 import { lifetimeMs, limitedScopes, scopeOption, toolsOption } from '../credentials/token-options.ts'
 import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
-import { collect, keepOlderName } from '../program/options.ts'
+import { collect } from '../program/options.ts'
 
 interface Options extends TokenFileOptions {
   readonly note: string
   readonly scope?: readonly Scope[]
-  readonly team?: readonly string[]
+  readonly handle?: readonly string[]
   readonly tools?: Selection
   readonly expires?: number
 }
@@ -31,7 +31,7 @@ export const tokenMint = (command: Command) => {
     )
     .option('--note <text>', 'purpose of the token, shown by `token list`', '')
     .addOption(scopeOption(SCOPES, 'Default: admin. A token of a single node has admin or read'))
-    .option('--team <team>', 'name or id of the team for which the token acts; repeatable', collect)
+    .option('--handle <team>', 'name or id of the team for which the token acts; repeatable', collect)
     .addOption(toolsOption())
     .option(
       '--expires <time>',
@@ -42,12 +42,11 @@ export const tokenMint = (command: Command) => {
     cluster: 'without the cluster key or a parent, fail instead of creating a token of a single node',
     file: 'create a token of a single node, in this admin token file',
   })
-  keepOlderName(command, '--team', '--handle')
   return async (context: Context, options: Options): Promise<undefined> => {
     if (options.file !== undefined) {
       if (!fitsOneNode(options))
         throw new UsageError(
-          'a token of a single node has the scope admin or read, and no --team, --tools or --expires; leave out --file.',
+          'a token of a single node has the scope admin or read, and no --handle, --tools or --expires; leave out --file.',
         )
       const file = await tokenFile(context, options)
       context.note(await mintForNode(context, options, file))
@@ -61,8 +60,8 @@ export const tokenMint = (command: Command) => {
   }
 }
 
-const fitsOneNode = ({ scope = ['admin'], team, tools, expires }: Options): boolean =>
-  (scope.join() === 'admin' || scope.join() === 'read') && (team ?? tools ?? expires) === undefined
+const fitsOneNode = ({ scope = ['admin'], handle, tools, expires }: Options): boolean =>
+  (scope.join() === 'admin' || scope.join() === 'read') && (handle ?? tools ?? expires) === undefined
 
 /** Returns the token file of this machine's node, if nothing here can sign a token of the cluster and one of that node will do. */
 const fallbackFile = async (context: Context, options: Options): Promise<string | undefined> => {
@@ -75,9 +74,9 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
   const { expires, tools } = options
   const scope: readonly Scope[] = tools === undefined ? (options.scope ?? ['admin']) : limitedScopes(options.scope)
   const parent = await findParent(context, options, scope.includes('mint'))
-  const teams = options.team ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
+  const teams = options.handle ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
   if (parent === undefined && teams.length > 0 && scope.includes('admin'))
-    throw new UsageError('an admin token cannot be limited to a team: omit --team, or use --scope register.')
+    throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')
   if (teams.length > LIMITS.teamsMax) throw new UsageError(`too many teams (limit ${LIMITS.teamsMax}).`)
   const rights = { scopes: scope, teams, lifetimeMs: expires, note: options.note, tools }
   const minted = await mintClusterToken(context, parent ?? options, rights)

@@ -5,12 +5,11 @@ import { healthIn, healthInWords, statusInWords } from '../output/health.ts'
 import { teamAndNameIn } from '../output/service.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
-import { keepOlderName } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { entityIdsOf, findNamed, findService } from '../remote/find-service.ts'
 
 interface Options {
-  readonly service?: string
+  readonly entity?: string
   readonly since?: string
 }
 
@@ -18,11 +17,10 @@ interface Options {
 export const watch = (command: Command) => {
   command
     .description('print status changes as they happen')
-    .option('--service <service>', 'only events of this service or instance: NAME, TEAM/NAME or an id')
+    .option('--entity <service>', 'only events of this service or instance: NAME, TEAM/NAME or an id')
     .option('--since <cursor>', 'start after the event with this cursor (see --json)')
-  keepOlderName(command, '--service', '--entity')
-  return async (context: Context, { service, ...options }: Options): Promise<number> => {
-    const isWanted = service === undefined ? undefined : await eventFilter(context, service)
+  return async (context: Context, { entity, ...options }: Options): Promise<number> => {
+    const isWanted = entity === undefined ? undefined : await eventFilter(context, entity)
     const stop = new AbortController()
     const release = onStopSignal(() => stop.abort())
     const events = context.client().watch({

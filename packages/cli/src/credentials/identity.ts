@@ -54,7 +54,7 @@ export const proofFor = async (
   if (options.developerKey === undefined) {
     const { team } = context
     if (options.index === undefined) return team && developerProof(team.signer, pair.publicKey, 0)
-    throw new UsageError('--index requires --owner-key, which `rollcall register` calls --developer-key.')
+    throw new UsageError('--index requires --developer-key.')
   }
   const developer = await context.key(options.developerKey)
   const { derivedFrom } = pair

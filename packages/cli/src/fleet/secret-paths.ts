@@ -11,7 +11,7 @@ interface Named {
 export const secretPathsOf = (context: Context, { file, developerKey, agentKey }: Named): SecretPaths => ({
   "the token's file": context.tokenFile?.path,
   "the watcher's key": context.keyPath,
-  'the key of the owner': developerKey && context.path(developerKey, '--owner-key'),
+  'the key of the owner': developerKey && context.path(developerKey, '--developer-key'),
   'the key of the agent': agentKey && context.path(agentKey, '--agent-key'),
   // It may have keys, and whoever can write it can run programs.
   "the watcher's file": file && context.path(file, '--file'),

@@ -21,8 +21,6 @@ export interface OptionFacts {
   readonly flags: string
   /** Short and long form, the long one last. */
   readonly names: readonly string[]
-  /** Names of earlier releases, which work but are not shown. */
-  readonly olderNames: readonly string[]
   readonly about: string
   /** Heading in the help, if the command sorts its options into groups. */
   readonly group: string | undefined
@@ -41,15 +39,10 @@ export const describeCommand = (command: Command, path: readonly string[] = []):
   aliases: command.aliases(),
   usage: [...path, command.usage()].join(' '),
   arguments: command.registeredArguments.map((argument) => ({ name: argument.name(), about: argument.description })),
-  options: command.options
-    .filter(({ hidden }) => !hidden)
-    .map((option) => ({ ...optionFacts(option), olderNames: olderNamesOf(option, command) })),
+  options: command.options.map(optionFacts),
   examples: EXAMPLES[path.join(' ')] ?? [],
   verbs: command.commands.map((verb) => describeCommand(verb, [...path, verb.name()])),
 })
-
-const olderNamesOf = (option: Option, { options }: Command): readonly string[] =>
-  options.flatMap((other) => (other.hidden && other.attributeName() === option.attributeName() && other.long) || [])
 
 const optionFacts = ({
   flags,

@@ -31,7 +31,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'token mint': [
     'rollcall token mint --data ./data --expires 90d --note on-call',
     'rollcall token mint --data ./data --scope search --expires 30d --note portal',
-    'rollcall token mint --data ./data --scope register --team payments',
+    'rollcall token mint --data ./data --scope register --handle payments',
     'rollcall token mint --file ./tokens --scope read --note prometheus',
   ],
   'service allow': [
@@ -93,7 +93,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     `rollcall call tides high_water --data '{"port":"Oslo"}'`,
   ],
   history: ['rollcall history shop/checkout --since 30d', 'rollcall history weather --json'],
-  watch: ['rollcall watch', 'rollcall watch --service weather'],
+  watch: ['rollcall watch', 'rollcall watch --entity weather'],
   can: ['rollcall can support payments/ledger:refund', 'rollcall can payments/ledger'],
   resolve: ['rollcall resolve shop/checkout'],
   doctor: ['rollcall doctor shop/checkout', 'rollcall doctor --editor claude-code'],

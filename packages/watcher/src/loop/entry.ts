@@ -23,7 +23,7 @@ import { Verdict } from './verdict.ts'
 const NAME_WAIT_MS = 10_000
 
 const LACKS_DEVELOPER =
-  "a team's token or --owner-key has no effect: an entry that was registered without it gets no owner; deregister it first"
+  "a team's token or --developer-key has no effect: an entry that was registered without it gets no owner; deregister it first"
 
 const PUBLISHED_KEY =
   'its key was published in its URL before, so every reader of the registry may have it; replace the key at the server'
