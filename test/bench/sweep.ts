@@ -1,15 +1,15 @@
 /**
  * Times each command, route, tool of `/mcp` and page at a usual size and at ten times that, and prints the worst first. The lists
- * come from the declarations: a new command or tool fails the run until it has a line, and a new route shows up as not timed.
+ * come from the declarations: a new command, route or tool fails the run until it is timed, or has a reason why it is not.
  */
 import assert from 'node:assert/strict'
 import { launchBrowser } from '../browser/page.ts'
 import { withBundle } from './bundles.ts'
 import { quantile } from './calls/stage.ts'
-import { COMMANDS_ELSEWHERE, commandsLeftOut, timeCommands } from './sweep/commands.ts'
+import { COMMANDS_ELSEWHERE, commandsLeftOut, timeCommands, timeWithPeer } from './sweep/commands.ts'
 import { ROUTES, startMeter } from './sweep/meter.ts'
 import { timePages } from './sweep/pages.ts'
-import { askRoutes, timeClients, timeTools } from './sweep/requests.ts'
+import { askRoutes, ROUTES_ELSEWHERE, timeClients, timeKeyFiles, timeTools } from './sweep/requests.ts'
 import { startStage } from './sweep/stage.ts'
 
 const GROWTH = 10
@@ -31,10 +31,14 @@ const timeAll = async (program, size, rounds) => {
     await timeCommands(stage, meter, round, note)
     await timeTools(stage, meter, note)
     await timeClients(stage, meter, note)
+    await timeKeyFiles(stage, meter, round)
     await askRoutes(stage, meter)
     await timePages(stage, meter, browser, note)
   }
+  await timeWithPeer(stage, meter, note)
   assert.deepEqual([...meter.broken], [])
+  const leftOut = ROUTES.map(({ name }) => name).filter((name) => !samples.has(name) && !(name in ROUTES_ELSEWHERE))
+  assert.deepEqual(leftOut, [], 'add these routes to test/bench/sweep/requests.ts')
   return new Map([...samples].map(([name, times]) => [name, quantile(times.flat(), 0.5)]))
 }
 
@@ -47,7 +51,7 @@ export const sweep = {
       const rounds = quick ? 1 : 3
       const [usual, large] = [await timeAll(program, 1, rounds), await timeAll(program, GROWTH, rounds)]
       for (const [name, where] of Object.entries(COMMANDS_ELSEWHERE)) say(`not timed: rollcall ${name} (${where})`)
-      for (const { name } of ROUTES) if (!large.has(name)) say(`not timed: ${name}`)
+      for (const [name, where] of Object.entries(ROUTES_ELSEWHERE)) say(`not timed: ${name} (${where})`)
       const rows = [...large].map(([what, value]) => ({ what, value, growth: value / usual.get(what) }))
       const slowest = rows
         .toSorted((one, other) => other.value - one.value)

@@ -1,7 +1,10 @@
 /** One use of each command. The lines run in this order, several times, so each undoes what stands in the way of the next round. */
+import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeProgram } from '@rollcall/cli'
+import { RollcallClient } from '@rollcall/client'
+import { until } from '../../e2e/support/wait.ts'
 
 /**
  * `#` stands for the number of the round. `NAME = LINE` keeps the output for a later `$NAME`. A line runs with the token of the team,
@@ -12,6 +15,8 @@ version
 help
 completion bash
 whoami
+dashboard
+watch --since 0-0
 search
 search forecast by city
 search --tools echo a text
@@ -53,6 +58,8 @@ service remove made-#
 admin: service approval on
 admin: service approve bench/shop-1 --yes
 admin: service approval off
+CHILD = token mint --scope search --json
+admin: token revoke $CHILD --remove-instances
 admin: alerts list
 admin: alerts test
 admin: alerts mute bench/shop-1 --for 1h
@@ -90,27 +97,25 @@ file: handle release ada-#
 file: deregister --key agent-#.json
 BANNED = file: register --name banned-# --url http://127.0.0.1:1 -q
 key: ban $BANNED
-key: bans
+admin: bans
 key: unban $BANNED
 key: remove --unused --older-than 30d --yes
 `
   .trim()
   .split('\n')
 
+const WITH_PEER = ['audit verify --all-nodes', 'cluster remove second']
+
 /** The commands that cannot be timed as one short run, each with the benchmark that times it, or the reason. */
 export const COMMANDS_ELSEWHERE = {
-  'node start': 'million',
+  'node start': 'first-start',
   run: 'fleet',
   mcp: 'bridge',
   'cluster rekey': 'rekey',
-  dev: 'it runs until it is stopped',
-  watch: 'it runs until it is stopped',
-  dashboard: 'it needs the token that a node saves for its own address',
+  dev: 'first-start and fleet, because it starts nodes and a watcher',
+  'node forget': 'a node counts as dead only after the silence that the seeded entities must survive',
   login: 'it needs an identity provider',
   logout: 'it needs an identity provider',
-  'audit verify': 'it needs a second node',
-  'node forget': 'it needs a second node',
-  'cluster remove': 'it needs a second node',
 }
 
 const leavesOf = ({ path, verbs }) => (verbs.length === 0 ? [path.join(' ')] : verbs.flatMap(leavesOf))
@@ -120,7 +125,9 @@ const partsOf = (text) => /^(?:(?<kept>[A-Z]+) = )?(?:(?<who>admin|key|file): )?
 /** Returns the declared commands that are neither used here nor named above. */
 export const commandsLeftOut = () =>
   leavesOf(describeProgram()).filter(
-    (name) => !(name in COMMANDS_ELSEWHERE) && !LINES.some((text) => `${partsOf(text).line} `.startsWith(`${name} `)),
+    (name) =>
+      !(name in COMMANDS_ELSEWHERE) &&
+      ![...LINES, ...WITH_PEER].some((text) => `${partsOf(text).line} `.startsWith(`${name} `)),
   )
 
 export const timeCommands = async ({ run, home, token, admin }, meter, round, note) => {
@@ -136,10 +143,31 @@ export const timeCommands = async ({ run, home, token, admin }, meter, round, no
     }
     const filled = line.replaceAll('#', round).replace(/\$([A-Z]+)/g, (_, name) => outputs[name])
     const ms = await meter.during(async () => {
-      const { output, ms: ownMs } = await run(filled, variables)
+      const { output, ms: ownMs } = await run(filled, variables, line.startsWith('watch'))
       if (kept) outputs[kept] = output.startsWith('{') ? JSON.parse(output).id : output
       return ownMs
     })
     note(`rollcall ${line.replace(/ --data .*/, '').slice(0, 50)}`, ms)
   }
+  // `token revoke` uses this route only for a token that has instances.
+  await new RollcallClient({ registries: [meter.url], token: admin }).unrouteInstances(outputs.CHILD, admin)
+}
+
+/** Lets a second node join, and removes it. That takes long, so it has only one round. */
+export const timeWithPeer = async ({ run, startNode, admin }, meter, note) => {
+  const headers = { authorization: `Bearer ${admin}`, 'content-type': 'application/json' }
+  const peer = await startNode('second')
+  const time = async (line) => {
+    const variables = { ROLLCALL_REGISTRY_URL: `${meter.url},${peer.url}`, ROLLCALL_TOKEN: admin }
+    note(`rollcall ${line}`, await meter.during(async () => (await run(line, variables)).ms))
+  }
+  const body = JSON.stringify({ address: peer.mesh })
+  assert.ok((await fetch(`${meter.url}/v1/network/peers`, { method: 'POST', headers, body })).ok)
+  await until(180_000, 'the token at the peer', async () => (await fetch(`${peer.url}/v1/cluster`, { headers })).ok)
+  await until(180_000, 'a ready peer', async () => {
+    const { nodes } = await (await fetch(`${meter.url}/v1/cluster`, { headers })).json()
+    return nodes.some(({ name, ready }) => name === peer.name && ready)
+  })
+  // The first fails until the peer has witnessed a head of the chain.
+  for (const line of WITH_PEER) await until(60_000, line, () => time(line).then(() => true))
 }

@@ -32,11 +32,11 @@ const cpuMsOf = (pid) =>
 export const startMeter = async (node, watcherPid, note) => {
   let [queue, totalMs] = [Promise.resolve(), 0]
   const broken = new Set()
+  const usedMs = () => cpuMsOf(node.pid) + cpuMsOf(watcherPid)
   const pass = async (request, response) => {
     const { method, url, headers } = request
-    await node.look()
     if (response.destroyed) return
-    const watcherMs = cpuMsOf(watcherPid)
+    const beforeMs = usedMs()
     const passed = request.pipe(send(node.url + url, { method, headers: { ...headers, host: new URL(node.url).host } }))
     response.once('close', () => passed.destroy())
     const [answer] = await once(passed, 'response')
@@ -44,7 +44,7 @@ export const startMeter = async (node, watcherPid, note) => {
     answer.on('error', () => response.destroy()).pipe(response)
     // A stream that only listens has no end, so its start counts.
     if (method !== 'GET' || !/event-stream|ndjson|jsonl/.test(answer.headers['content-type'])) await finished(answer)
-    const ms = (await node.look()).cpuMs + Math.max(0, cpuMsOf(watcherPid) - watcherMs)
+    const ms = Math.max(0, usedMs() - beforeMs)
     totalMs += ms
     const route = ROUTES.find((one) => one.method === method && one.pattern.test(url))
     if (answer.statusCode === 500) broken.add(`${method} ${url}`)

@@ -1,6 +1,8 @@
 /** Each tool of `/mcp`, both clients, and the routes that no command and no page uses. */
 import assert from 'node:assert/strict'
-import { RollcallClient } from '@rollcall/client'
+import { DeveloperClient, RollcallClient } from '@rollcall/client'
+import { developerProof } from '@rollcall/identity'
+import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { slugOf } from '@rollcall/protocol'
 import { editor } from '../../../packages/calls/test/nodes/support/servers.ts'
 import { runPython } from '../../e2e/support/python-sources.ts'
@@ -63,13 +65,64 @@ export const timeClients = async ({ token }, meter, note) => {
   note('Python: start, find, call, a task', await meter.during(inPython))
 }
 
+const SOCKET = 'a socket has no single cost'
+const OWN_ACCOUNT = 'it needs a server that wants the own login of each caller'
+
+/** The routes that the sweep cannot time, each with the benchmark that times it, or the reason. */
+export const ROUTES_ELSEWHERE = {
+  'GET /v1/session': 'rivals',
+  'GET /v1/heartbeat': SOCKET,
+  'GET /v1/entities/{id}/ws': SOCKET,
+  'GET /v1/ws/activity': SOCKET,
+  'GET /v1/relay': 'relay',
+  'GET /v1/tunnel': 'relay',
+  'GET /v1/calls/tunnel': 'gateways',
+  'POST /v1/links/search': 'links',
+  'POST /v1/connections': OWN_ACCOUNT,
+  'DELETE /v1/connections': OWN_ACCOUNT,
+  'POST /v1/connections/callback': OWN_ACCOUNT,
+  'GET /v1/connections/client': 'it needs a node with TLS',
+  'POST /v1/login/refusals': 'it needs an identity provider',
+  'POST /v1/handles/{handle}/verify': 'it waits for DNS or GitHub',
+  'DELETE /v1/cluster/nodes/{id}': 'see `node forget`',
+  'GET /onboard': "it needs a node with Zynd's onboarding",
+  'POST /v1/admin/developers/approve': "it needs a node with Zynd's onboarding",
+}
+
+/** Sends the signed operations that no command has, and asks for the cards of an agent. */
+export const timeKeyFiles = async ({ admin, agentUrl }, meter, round) => {
+  const options = { registries: [meter.url], token: admin, signer: nativeSigner(generateSeed()) }
+  const developer = new DeveloperClient(options)
+  const signed = (method, path, kind, body) =>
+    new RollcallClient(options).developerOperation({ method, path, kind, body })
+  const handle = `grace-${round}`
+  await developer.register({ name: 'Grace', handle })
+  const signer = nativeSigner(generateSeed())
+  const agent = new RollcallClient({ ...options, signer })
+  const { entity_id: id } = await agent.register(
+    { name: 'cards', entity_url: agentUrl },
+    { developerProof: developerProof(options.signer, signer.publicKey, 0) },
+  )
+  await developer.bindName({ entityId: id, name: 'cards' })
+  await signed('PUT', `/v1/names/${handle}/cards`, 'bind_name', { entity_id: id, entity_name: 'cards', version: '2' })
+  const card = '.well-known/agent-card.json'
+  for (const path of [`/v1/entities/${id}/card`, `/v1/entities/${id}/${card}`, `/a2a/${handle}/cards/${card}`])
+    await agent.read(path)
+  await agent.deregister(id)
+  const path = `/v1/developers/${developer.id}`
+  await signed('PUT', path, 'update_developer', { developer_id: developer.id, name: 'Grace H.' })
+  await signed('DELETE', path, 'deregister_developer', { developer_id: developer.id })
+}
+
 const BODIES = {
+  'POST /v1/connections/ended': { callers: ['token:4f0c9a1e77b2'] },
+  'POST /v1/approvals': { service: 'bench/shop-0', fingerprints: [] },
   'POST /v1/search': { query: 'forecast by city' },
   'POST /ard/search': { query: { text: 'forecast by city' } },
   'POST /ard/explore': { query: {}, resultType: { facets: [{ field: 'type' }] } },
 }
 
-/** Asks for every route that only reads. One that lacks something here answers with an error, and shows up as not timed. */
+/** Asks for every route that only reads. One that lacks something here answers with an error, which is not timed. */
 export const askRoutes = async ({ admin, instance, seeded }, meter) => {
   const get = async (path) => (await fetch(meter.url + path, { headers })).json()
   const headers = { authorization: `Bearer ${admin}`, 'content-type': 'application/json' }

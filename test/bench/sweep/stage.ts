@@ -1,23 +1,26 @@
-/** A node with many entities, and a team whose watcher offers servers, an agent, an API and a guard. */
+/** A closed node with many entities, and a team whose watcher offers servers, an agent, an API and a guard. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { dirname, join } from 'node:path'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { RollcallClient } from '@rollcall/client'
 import { loadNodeKey } from '@rollcall/data'
+import { createClusterKey } from '@rollcall/node'
 import { startAgent } from '../../../packages/calls/test/nodes/support/agent.ts'
 import { startLedger } from '../../../packages/calls/test/nodes/support/ledger.ts'
 import { httpWorkshop } from '../../../packages/calls/test/nodes/support/servers.ts'
-import { killWithThisProcess } from '../../e2e/support/node-process.ts'
+import { DEFAULT_ACCESS, killWithThisProcess, NodeProcess } from '../../e2e/support/node-process.ts'
 import { until } from '../../e2e/support/wait.ts'
-import { BenchNodes } from '../bench-node.ts'
 import { activeRows } from '../seed/active.ts'
 import { writeStore } from '../seed/stores.ts'
 
 const SETTINGS = [
+  ...DEFAULT_ACCESS,
+  'cards.allow_private_addresses=true',
   'heartbeat.inactive_threshold_seconds=3000',
   'limits.socket_idle_seconds=3600',
   'limits.reads_per_address_per_minute=0',
@@ -50,25 +53,33 @@ export const startStage = async (program, size, ending) => {
   ]
   for (const one of [server, guard, agent, api]) ending.defer(one.close)
   guard.answer = () => ({ content: [], structuredContent: { allow: true } })
-  const nodes = ending.adopt(await BenchNodes.of(1, [...SETTINGS, `alerts.webhook_url=${api.url}/alerts`]), (all) =>
-    all.stop(),
-  )
-  const [node] = nodes.nodes
-  const [home, servers] = [dirname(node.dataDir), []]
-  await writeStore(node.dataDir, activeRows(1_000 * size, (await loadNodeKey(node.dataDir)).nodeId, servers))
-  await node.start({ join: [] })
+  const home = ending.use(mkdtempDisposableSync(join(tmpdir(), 'rollcall-bench-sweep-'))).path
+  const keyFile = join(home, 'cluster.key')
+  await createClusterKey(keyFile)
+  const settings = [...SETTINGS, `mesh.cluster_key_file=${keyFile}`, `alerts.webhook_url=${api.url}/alerts`]
+  const startNode = async (name) => {
+    const started = await new NodeProcess({ name, dataDir: join(home, name), settings, join: [], program }).start()
+    ending.defer(() => started.kill())
+    return started
+  }
+  const dataDir = join(home, 'first')
+  const servers = []
+  await writeStore(dataDir, activeRows(1_000 * size, (await loadNodeKey(dataDir)).nodeId, servers))
+  const node = await startNode('first')
   const variables = {
     PATH: process.env.PATH,
     HOME: home,
     ROLLCALL_REGISTRY_URL: node.url,
     ROLLCALL_NODE_DATA_DIR: node.dataDir,
-    ROLLCALL_MESH_CLUSTER_KEY_FILE: join(home, 'cluster.key'),
+    ROLLCALL_MESH_CLUSTER_KEY_FILE: keyFile,
   }
-  /** Resolves with the output and the CPU time of a command. */
-  const run = async (line, more = {}) => {
+  /** Resolves with the output and the CPU time of a command. One that has no end is stopped at its first output. */
+  const run = async (line, more = {}, isEndless = false) => {
     const args = [...WITH_CPU_TIME, program, ...line.split(' ')]
     const options = { env: { ...variables, ...more }, cwd: home, timeout: 60_000, maxBuffer: Number.POSITIVE_INFINITY }
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, args, options)
+    const running = promisify(execFile)(process.execPath, args, options)
+    if (isEndless) running.child.stdout.once('data', () => running.child.kill())
+    const { stdout, stderr } = await running
     return { output: stdout.trim(), ms: Number(stderr.trim().split('\n').at(-1)) }
   }
   await until(30_000, 'the team', () => run('team create bench'))
@@ -107,5 +118,16 @@ export const startStage = async (program, size, ending) => {
     may_widen: true,
   })
   const instance = (await client.read('/v1/services/bench/shop-0')).instances[0].entity_id
-  return { node, home, run, token, admin, instance, watcherPid: watcher.pid, seeded: servers[0] }
+  return {
+    node,
+    startNode,
+    home,
+    run,
+    token,
+    admin,
+    instance,
+    agentUrl: agent.url,
+    watcherPid: watcher.pid,
+    seeded: servers[0],
+  }
 }
