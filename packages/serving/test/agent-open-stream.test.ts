@@ -4,56 +4,43 @@ import { test } from 'node:test'
 import { systemClock } from '@rollcall/client'
 import { STREAM, said, scriptedAgent, sse } from './support/scripted-agent.ts'
 
-const LONG_MS = 10_000
-
-/** Returns a function that lets the agent answer with messages, and tells the result and how much time has passed. */
-const agentOf = async (t) => {
+/** Lets pauses pass at once. Returns the result, and each progress with its delay. */
+const ask = async (t, first, onPause = () => undefined) => {
   let nowMs = 0
+  let stream = null
   let sentMs = 0
-  let answer = []
   t.mock.method(performance, 'now', () => nowMs)
   t.mock.method(systemClock, 'schedule', (delayMs, done) => {
     const next = setImmediate(() => {
       nowMs += delayMs
-      done()
+      if (stream !== null) onPause(nowMs - sentMs, stream)
+      // The end of the stream travels in real time.
+      if (!stream?.writableEnded) done()
     })
     return () => clearImmediate(next)
   })
-  const { call } = await scriptedAgent(t, ({ method }, response) => {
-    if (method === 'GetTask') return void response.writeHead(404).end()
+  const { call } = await scriptedAgent(t, (_, response) => {
+    stream = response
     sentMs = nowMs
-    response.writeHead(200, STREAM).write(answer.map((message) => sse({ message })).join(''))
+    response.writeHead(200, STREAM).write(sse({ message: said(first) }))
   })
-  return async (messages) => {
-    answer = messages
-    return { result: await call({ message: 'Hi' }), waitedMs: nowMs - sentMs }
-  }
+  const progress = []
+  const result = await call({ message: 'Hi' }, (text) => progress.push({ text, afterMs: nowMs - sentMs }))
+  return { result, progress }
 }
 
-const ONE = [said('Do not ship.')]
-const SEVERAL = [said('Do '), said('not ship.')]
-
-test('an agent that has stayed silent after its only message is not waited for again', async (t) => {
-  const ask = await agentOf(t)
-  await ask(ONE)
-  const { result, waitedMs } = await ask(ONE)
-  assert.ok(waitedMs < LONG_MS)
+test('a plain message reaches the caller as progress long before the wait for more ends', async (t) => {
+  const { result, progress } = await ask(t, 'Do not ship.')
   assert.deepEqual(result.texts, ['Do not ship.'])
   assert.match(JSON.stringify(result), /may therefore be incomplete/)
+  assert.deepEqual(
+    progress.map(({ text, afterMs }) => [text, afterMs < 5_000]),
+    [['Do not ship.', true]],
+  )
 })
 
-const UNFINISHED = {
-  'the first single message': [ONE],
-  'several messages': [ONE, SEVERAL],
-  'a message that names a task': [ONE, [{ ...said('Do not ship.'), taskId: 'one' }]],
-  'a single message of an agent that has sent several': [ONE, SEVERAL, ONE],
-}
-
-for (const [name, answers] of Object.entries(UNFINISHED))
-  test(`after ${name}, the answer ends only with a long silence`, async (t) => {
-    const ask = await agentOf(t)
-    for (const messages of answers.slice(0, -1)) await ask(messages)
-    const { result, waitedMs } = await ask(answers.at(-1))
-    assert.deepEqual(result.texts, ['Do not ship.'])
-    assert.ok(waitedMs >= LONG_MS)
-  })
+test('an answer that follows "On it" after some seconds is not lost', async (t) => {
+  const answerLate = (afterMs, stream) => afterMs >= 6_000 && stream.end(sse({ message: said('Do not ship.') }))
+  const { result } = await ask(t, 'On it.', answerLate)
+  assert.match(result.texts.join(), /On it\..*Do not ship\./s)
+})

@@ -21,11 +21,6 @@ export class TaskMemory {
   readonly seen: LruMap<Holder, Outcome> = new LruMap(SEEN_CHARS_MAX, { sizeOf })
   /** The tasks whose streams stay open while nobody waits. */
   readonly idle: LruMap<Holder, true> = new LruMap(IDLE_STREAMS.max, { onEvicted: (task) => task.release() })
-  /**
-   * How many plain messages the agent has sent as one answer so far. By A2A it is one, but some send "On it" first. Only an agent
-   * that has stayed silent after a single one, and has never sent several, is spared the long wait for more.
-   */
-  plainMessages: 'unknown' | 'one' | 'several' = 'unknown'
 
   /** A report that would push out all others is not kept. */
   markSeen(task: Holder, report: Report): void {

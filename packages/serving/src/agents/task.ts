@@ -369,9 +369,7 @@ export class AgentTask {
 
   #take(update: Update): void {
     const turn = this.#turn
-    const wasLone = turn.isOneMessage && !this.isNamed
     const report = turn.take(update)
-    if (wasLone) this.#memory.plainMessages = 'several'
     for (const waiter of this.#waiters) waiter.hasHeard = true
     this.#heardMs = performance.now()
     const seen = this.#memory.seen.peek(this)
@@ -379,11 +377,15 @@ export class AgentTask {
     if (report !== undefined)
       return this.#end(seen && asksTheSame(this.#shown, report.mark) ? seen : report, turn.taskId === '')
     if (turn.chars > MESSAGE_BYTES_MAX) throw tooMuch()
-    const { progress } = turn
-    if (progress !== '' && progress !== this.#progress) for (const { onProgress } of this.#waiters) onProgress(progress)
-    this.#progress = progress
+    this.#tellProgress()
     for (const { onUpdate } of this.#waiters) onUpdate?.(this)
     this.#rest()
+  }
+
+  #tellProgress(): void {
+    const { progress } = this.#turn
+    if (progress !== '' && progress !== this.#progress) for (const { onProgress } of this.#waiters) onProgress(progress)
+    this.#progress = progress
   }
 
   #end(outcome: Outcome, isOwn: boolean): void {
@@ -429,9 +431,10 @@ export class AgentTask {
 
   /** Closes a stream that stays silent although the agent has finished, or is gone. */
   async #checkStream(signal: AbortSignal): Promise<void> {
-    const isLone = this.#turn.isOneMessage && !this.isNamed
-    const isWhole = isLone && this.#memory.plainMessages === 'one'
-    if (!isWhole && performance.now() - this.#heardMs < QUIET_MS) return
+    // "On it" looks like an answer, so the result waits for more. Meanwhile the caller can already read the message.
+    this.#turn.showMessage()
+    this.#tellProgress()
+    if (performance.now() - this.#heardMs < QUIET_MS) return
     const [turn, checkedMs] = [this.#turn, performance.now()]
     this.#heardMs = checkedMs
     const [read] = await Promise.allSettled([this.isNamed ? this.#read(signal) : undefined])
@@ -439,7 +442,6 @@ export class AgentTask {
     // The last events may be on their way.
     await pause(systemClock, POLL_MS.max, signal)
     if (signal.aborted || this.#heardMs !== checkedMs) return
-    if (isLone && this.#memory.plainMessages === 'unknown') this.#memory.plainMessages = 'one'
     const isNews = status !== undefined && !turn.isStale(status)
     if (!isNews && turn.endsWithMessage) this.#end({ ...turn.complete(), caution: LEFT_OPEN }, true)
     else if ((isNews && status.state !== 'working') || ('reason' in read && read.reason instanceof Unreachable))

@@ -127,6 +127,11 @@ export class Turn {
     return this.#answered !== undefined && isSameStatus(this.#answered, status)
   }
 
+  /** Makes the latest plain message the progress. It stays a part of the answer. */
+  showMessage(): void {
+    this.#noteProgress(this.#messages.at(-1) ?? [])
+  }
+
   /** Ends the turn with the messages that the agent has sent last. */
   complete(): Report {
     const parts: Part[] = []
@@ -173,6 +178,10 @@ export class Turn {
 
   #say(parts: readonly Part[]): void {
     this.#transcript.say(parts)
+    this.#noteProgress(parts)
+  }
+
+  #noteProgress(parts: readonly Part[]): void {
     this.progress = parts.map(wordsOf).filter(Boolean).join('\n') || this.progress
   }
 }
