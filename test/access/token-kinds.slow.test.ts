@@ -119,3 +119,9 @@ test("without the key, token list shows the node's tokens, and those of the clus
     assert.match(stderr, /the cluster's tokens are not listed/)
   }
 })
+
+test('token revoke looks a note up at the node of the data directory', async () => {
+  const { id } = await json(`token mint --data ${a.data} --note laptop`)
+  const { stderr } = await desk.call(['token', 'revoke', 'laptop', '--data', a.data])
+  assert.match(stderr, new RegExp(`is a note, and nothing was revoked.*${id}`))
+})

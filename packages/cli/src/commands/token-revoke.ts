@@ -49,16 +49,17 @@ export const tokenRevoke = (command: Command) => {
     )
   withStrictOption(command)
   return async (
-    context: Context,
+    given: Context,
     text: string,
     options: TokenFileOptions & RevokeOptions,
   ): Promise<number | undefined> => {
+    const context = await atOwnNode(given, options)
     const id = text.trim()
     const isId = id.includes('#') || id.startsWith(CLUSTER_TOKEN_PREFIX)
     if (!isId) await refuseNote(context, id, options)
     const isOfCluster =
       !id.includes('#') && (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
-    if (isOfCluster) return revokeWithInstances(await atOwnNode(context, options), id, options)
+    if (isOfCluster) return revokeWithInstances(context, id, options)
     if (options.removeInstances)
       throw new UsageError(
         '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list` shows the ids.',
