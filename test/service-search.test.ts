@@ -183,7 +183,7 @@ test('O6: the routes of names know the names of services', async () => {
     versions.map(({ version }) => version),
     ['3.0.0', '2.0.0', '1.0.0'],
   )
-  assert.match((await get('/a2a/shop/billing/.well-known/agent-card.json')).message, /has no active instance/)
+  assert.match((await get('/a2a/shop/billing/.well-known/agent-card.json')).message, /has no running instance/)
   assert.match((await get('/v1/names/shop/checkout', { method: 'DELETE' })).message, /is the name of a service/)
 })
 

@@ -44,10 +44,10 @@ export const writeProblem = (state: RegistryState, entry: Entry): Failure | unde
     Number(!owned.has(entry.id)) + state.contents.growth(entry, 'developer') - state.contents.freedBy(held, entry)
   const contents = state.contents.unitsOf(developer)
   if (more <= 0 || owned.size + contents + more <= entitiesPerDeveloperMax) return undefined
-  const used = `${owned.size} entities${contents === 0 ? '' : ` and ${contents} times 4 KiB of tools and long texts`}`
+  const used = `${owned.size} instances${contents === 0 ? '' : ` and ${contents} times 4 KiB of tools and long texts`}`
   const limit =
     contents === 0 && more === 1 ? 'the maximum' : `and this request would exceed ${entitiesPerDeveloperMax} in all`
-  return fail('quota_exceeded', `this developer has ${used}, ${limit} (limits.entities_per_developer)`)
+  return fail('quota_exceeded', `this team or key has ${used}, ${limit} (limits.entities_per_developer)`)
 }
 
 /** Decides whether the node reports itself as full. Different thresholds for both directions prevent flapping. */

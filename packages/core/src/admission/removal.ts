@@ -42,7 +42,7 @@ export const decisionProblem = (state: RegistryState, entry: Entry): Failure | u
     ? fail('banned', `the operator of this registry banned ${subject}`)
     : fail(
         'removed',
-        `the operator removed ${subject === UNUSED ? 'all unused entities' : subject} after this operation was signed`,
+        `the operator removed ${subject === UNUSED ? 'all unused instances' : subject} after this operation was signed`,
       )
 }
 

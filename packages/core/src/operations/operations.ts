@@ -103,7 +103,7 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
   if (operation.form === 'native') {
     const { entity_id: _, ...fields } = content.body
     const fixed = fields.service_proof === undefined ? identityFieldIn(fields) : 'service_proof'
-    if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the entity and cannot be updated`)
+    if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the instance and cannot be updated`)
   }
   if (fieldsSet(content.body).length === 0 && hasOnly(UPDATE_MEMBERS, content.body))
     return ok({ id: record.id, timeMs: record.updatedAtMs })

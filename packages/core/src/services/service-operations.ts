@@ -34,7 +34,7 @@ export const serviceOperation = (
   if (operation.kind === 'create_service' && live !== undefined)
     return fail('already_registered', `the service ${name} exists already; rotate it to get a new secret`)
   if (operation.kind !== 'create_service' && live === undefined)
-    return fail('service_not_found', `this developer has no service ${name}`)
+    return fail('service_not_found', `this team or key has no service ${name}`)
   const accepted = withOperationTime(context, held ?? context.dormant.get(id), operation, content.value)
   if (!accepted.ok) return accepted
   const next =
@@ -67,7 +67,7 @@ const quotaProblem = ({ services, settings }: RegistryState, { publicKey }: Serv
   const count = services.countOf(developerIdOf(publicKey))
   return count < settings.entitiesPerDeveloperMax
     ? undefined
-    : fail('quota_exceeded', `this developer has ${count} services, the maximum (limits.entities_per_developer)`)
+    : fail('quota_exceeded', `this team or key has ${count} services, the maximum (limits.entities_per_developer)`)
 }
 
 const expiryProblem = ({ settings }: RegistryState, { expire_seconds: seconds }: JsonObject): Failure | undefined => {

@@ -65,7 +65,7 @@ const NODE_ID = field.convert(field.segment(), (text) => {
 })
 
 const backupProblem = ({ backup, fullNodeUrls }: GatewayInit): string | undefined => {
-  if (fullNodeUrls !== undefined) return 'an edge node does not hold all entities; back up a full node'
+  if (fullNodeUrls !== undefined) return 'an edge node does not hold all instances; back up a full node'
   return backup === undefined ? 'backups over HTTP are not enabled on this node' : undefined
 }
 

@@ -49,7 +49,7 @@ export const firstInstance = ({ registry }: LocalContext, { id }: ServiceView): 
   routableOrAll(registry.catalog.entities(id))[0]
 
 export const noInstance = (service: CatalogService): Failure =>
-  fail('not_found', `the service ${titleOf(service)} has no active instance`, {
+  fail('not_found', `the service ${titleOf(service)} has no running instance`, {
     service_id: service.id,
     reason: 'no_active_instance',
   })

@@ -22,14 +22,14 @@ const LACKS_POLICY = fail(
 /** Applies the registration policy to an entity. The registry verifies the developer proof. */
 export const mayRegister = (context: GatewayContext, principal: Principal, operation: Operation): Result<undefined> => {
   if (context.registry.cluster.policy.current.registration.developers === undefined && !isBoundToTeams(principal))
-    return admit(context, principal, { what: 'entities of listed developers' })
+    return admit(context, principal, { what: 'instances of listed teams and keys' })
   const content = operationContent(operation)
   if (!content.ok) return content
   const profile = parseProfile(content.value.body)
   if (!profile.ok) return profile
   const proof = ownerOf(profile.value)
   return admit(context, principal, {
-    what: 'entities of listed developers',
+    what: 'instances of listed teams and keys',
     owner: proof && developerIdOf(proof.publicKey),
   })
 }
@@ -52,7 +52,7 @@ export const mayCreateService = (
   context: GatewayContext,
   principal: Principal,
   owner: DeveloperId,
-): Result<undefined> => admit(context, principal, { what: 'services of listed developers', owner })
+): Result<undefined> => admit(context, principal, { what: 'services of listed teams and keys', owner })
 
 const isBoundToTeams = (principal: Principal): boolean =>
   boundTeamsOf(principal).length > 0 && allows(principal, 'register') && !allows(principal, 'admin')

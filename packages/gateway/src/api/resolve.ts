@@ -49,7 +49,7 @@ export const resolveRoutes: readonly Route[] = [
       const entity = reached.bound
       if (entity === undefined) return ofServices(context, request.callerAddress, name, reached, selector)
       if (!isSelected(entity.record.profile, selector))
-        warn(reply, ['the name is bound to one entity, which does not have this version, label or tag'])
+        warn(reply, ['the name is bound to one instance, which does not have this version, label or tag'])
       context.activity.nameResolved(entity)
       return ok(resolvedJson(entity, routable([entity])))
     },
@@ -92,11 +92,13 @@ const ofServices = (
   if (paid?.ok === false) return paid
   if (active.length === 0)
     return declared === undefined
-      ? fail('not_found', `no active entity has the name ${quoteText(name)}`, { reason: 'no_active_instance' })
+      ? fail('not_found', `no running instance has the name ${quoteText(name)}`, { reason: 'no_active_instance' })
       : noInstance(declared)
   const which =
-    declared === undefined ? `entity with the name ${quoteText(name)}` : `instance of the service ${titleOf(declared)}`
-  const why = `no active ${which} has this version, these labels and these tags`
+    declared === undefined
+      ? `instance with the name ${quoteText(name)}`
+      : `instance of the service ${titleOf(declared)}`
+  const why = `no running ${which} has this version, these labels and these tags`
   const details = { ...(declared && { service_id: declared.id }), reason: 'none_selected' }
   return next(context, active, selector) ?? fail('not_found', why, details)
 }

@@ -15,8 +15,8 @@ export type BeatError = ErrorCode | 'stale_heartbeat' | 'superseded'
 
 /** Error code and message sent when a session ends for an entity. */
 export const REVOKED = {
-  superseded: ['superseded', 'a newer session of this entity took over'],
-  deregistered: ['entity_deregistered', 'the entity was deregistered by its owner'],
+  superseded: ['superseded', 'a newer session of this instance took over'],
+  deregistered: ['entity_deregistered', 'the instance was deregistered by its owner'],
   removed: ['removed', 'the operator removed it'],
   revoked: ['secret_revoked', 'the secret of the service was rotated, or the service was removed'],
 } as const satisfies Record<RevocationReason, readonly [BeatError, string]>
@@ -86,7 +86,7 @@ export abstract class HeartbeatSocket extends ServerSocket {
     const isGoodbye = beat.status === 'inactive'
     if (isGoodbye && writesPerKey.isEmpty(id)) {
       this.countBeat('rate_limited')
-      this.sendError('rate_limited', 'too many changes of this entity', id)
+      this.sendError('rate_limited', 'too many changes of this instance', id)
       return
     }
     this.#inFlight++

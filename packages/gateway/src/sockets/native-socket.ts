@@ -137,7 +137,7 @@ export class NativeSocket extends HeartbeatSocket {
       const room = LIMITS.sessionEntitiesMax - this.#entities.size
       const requested = ids.filter((id) => !this.#entities.has(id))
       for (const id of requested.slice(room)) {
-        this.sendError('rate_limited', `too many entities in this session (limit ${LIMITS.sessionEntitiesMax})`, id)
+        this.sendError('rate_limited', `too many instances in this session (limit ${LIMITS.sessionEntitiesMax})`, id)
       }
       const found = await Promise.all(
         requested.slice(0, room).map(async (id) => ({ id, result: await this.locate(id) })),

@@ -25,7 +25,7 @@ const IDLE_MS = 15_000
 /** Streams and blocking queries can be silent for up to ten minutes. */
 const ENDLESS_IDLE_MS = 660_000
 const AS_CALL = { isCall: true, isRepeatable: false, idleMs: ENDLESS_IDLE_MS }
-const WRITE_UNANSWERED = fail('timeout', 'no answer in time; read the entity to see if the request was applied')
+const WRITE_UNANSWERED = fail('timeout', 'no answer in time; read the instance to see if the request was applied')
 const RUNNING_MAX = 2_048
 /** Keeps a client with many streams from excluding the others. */
 const RUNNING_PER_ADDRESS_MAX = 512

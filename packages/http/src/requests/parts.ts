@@ -40,7 +40,7 @@ export const loggedCaller = ({ id, callerAddress, principal }: FastifyRequest): 
  */
 export const idOfPath = (text: string): Result<EntityId> => {
   const id = parseEntityId(text)
-  if (id === undefined) return fail('entity_not_found', `${cutText(text, 80)} is not a valid entity id`)
+  if (id === undefined) return fail('entity_not_found', `${cutText(text, 80)} is not a valid id of an instance`)
   return { ok: true, value: copyOf(id) }
 }
 

@@ -117,12 +117,12 @@ export class HeartbeatService implements Heartbeats {
 const ANSWERS: Record<BeatOutcome, { readonly message: string; readonly error?: NonNullable<BeatAnswer['error']> }> = {
   accepted: { message: 'accepted' },
   duplicate: { message: 'this heartbeat was accepted before' },
-  stale: { error: 'stale_heartbeat', message: 'a newer heartbeat of this entity is known' },
+  stale: { error: 'stale_heartbeat', message: 'a newer heartbeat of this instance is known' },
   skew: { error: 'clock_skew', message: 'the time of the heartbeat is too far from the clock of this node' },
   signature_invalid: { error: 'signature_invalid', message: 'the heartbeat is not signed by the registered key' },
   malformed: { error: 'malformed', message: 'the heartbeat is malformed' },
-  not_found: { error: 'entity_not_found', message: 'no entity with this id is registered' },
-  deregistered: { error: 'entity_deregistered', message: 'the entity was deregistered by its owner' },
+  not_found: { error: 'entity_not_found', message: 'no instance with this id is registered' },
+  deregistered: { error: 'entity_deregistered', message: 'the instance was deregistered by its owner' },
   rate_limited: { error: 'rate_limited', message: 'queue full; the heartbeat was not applied' },
   storage_error: { error: 'storage_unavailable', message: 'this node cannot accept heartbeats now; use another node' },
 }

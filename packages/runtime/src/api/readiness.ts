@@ -125,7 +125,7 @@ export class Readiness {
   unfinishedWrite(): Failure {
     const { failing } = this.#init.loop
     return failing === undefined
-      ? fail('timeout', 'no answer in time; read the entity to see if the request was applied')
+      ? fail('timeout', 'no answer in time; read the instance to see if the request was applied')
       : fail('timeout', `${failing}; the change may still be applied when the disk works again`)
   }
 

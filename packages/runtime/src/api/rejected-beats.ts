@@ -43,7 +43,7 @@ export class RejectedBeats {
 
 export const unsignedRejection = (nowMs: number): BeatRejection => ({
   error: 'signature_invalid',
-  message: 'a heartbeat for this entity was not signed by its key; anyone can send one',
+  message: 'a heartbeat for this instance was not signed by its key; anyone can send one',
   atMs: Math.round(nowMs),
   isSigned: false,
 })

@@ -55,7 +55,7 @@ export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Res
   const isSigned =
     followsFromKey(id, key) &&
     (await init.verifier.verify(key, tunnelProofBytes(tunnel, cluster.nodeId, nonce), signature))
-  if (!isSigned) return fail('signature_invalid', 'the hello is not signed by the key of the entity')
+  if (!isSigned) return fail('signature_invalid', 'the hello is not signed by the key of the instance')
   if (team !== undefined && hello.plain !== true) return TOO_OLD
   if (team !== undefined)
     return cluster.teams.get(team) === undefined ? NO_TEAM : ok({ id: tunnel, team, url: '', isPlain: true })
