@@ -78,7 +78,7 @@ const killNode = async ([killed, ...others]: readonly BenchNode[]): Promise<Figu
   const before = await suspicions(others)
   await killed?.stop()
   let longestMs = 0
-  const { tookMs } = await until(180_000, 'all instances healthy at the other nodes', async () => {
+  const { tookMs } = await until(180_000, 'all instances connected to the other nodes', async () => {
     const startedMs = performance.now()
     await Promise.all(others.map((node) => read(node, '/v1/services/service-0')))
     longestMs = Math.max(longestMs, performance.now() - startedMs)
@@ -87,7 +87,7 @@ const killNode = async ([killed, ...others]: readonly BenchNode[]): Promise<Figu
   })
   return [
     {
-      what: 'node killed: all instances healthy elsewhere',
+      what: 'node killed: all connected elsewhere, and none suspect',
       value: tookMs / 1_000,
       unit: 's',
       goal: { is: 'at most', value: 30 },
