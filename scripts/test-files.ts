@@ -43,12 +43,15 @@ export const isQuick = (path: string): boolean => partOf(path) === 'quick'
 /** Returns true for a file that may start the bundled command. */
 export const startsProcesses = (path: string): boolean => PROCESS_TESTS.test(path)
 
-/** Returns true for a file that needs a process of its own: the helpers of these tests keep state for one file. */
-export const isAlone = (path: string): boolean => PROCESS_TESTS.test(path) || MEMORY_TESTS.test(path)
+/** Names the files with which this one may share a process. Undefined if it needs one of its own, as its helpers change the process. */
+export function groupOf(path: string): 'memory' | 'plain' | undefined {
+  if (MEMORY_TESTS.test(path)) return 'memory'
+  return PROCESS_TESTS.test(path) ? undefined : 'plain'
+}
 
 /**
- * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside `main`, and `install`
- * beside the container test. `faults` belongs to `.ci/run --faults`.
+ * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside all that follows, and
+ * `install` beside the container test. `faults` belongs to `.ci/run --faults`.
  */
 export function partOf(path: string): 'quick' | 'main' | 'install' | 'seeds' | 'faults' {
   if (path.endsWith('.faults.test.ts')) return 'faults'
@@ -70,8 +73,9 @@ export const mayBeSkipped = (path: string): boolean => ALLOWED_SKIPS.some((allow
 export const isAllowedSkip = (path: string, reason: string): boolean =>
   ALLOWED_SKIPS.some((allowed) => allowed.path === path && allowed.reason.test(reason))
 
-/** Sorts files into the order in which they start: the long ones, those with a process of their own, other slow ones, the rest. */
+/** Sorts files into the order in which they start: the long ones, those on real processes, those in memory, other slow ones, the rest. */
 export function inStartOrder(paths: readonly string[]): string[] {
-  const rank = (path: string): number => [LONG_TESTS.test(path), isAlone(path), !isQuick(path), true].indexOf(true)
+  const rank = (path: string): number =>
+    [LONG_TESTS.test(path), startsProcesses(path), MEMORY_TESTS.test(path), !isQuick(path), true].indexOf(true)
   return paths.toSorted((a, b) => rank(a) - rank(b))
 }

@@ -12,8 +12,8 @@ type Report = Outcome | { kind: 'ended'; title: string; cpuMs: number; memoryByt
 /** Takes files from a queue that it may share with other lanes, and runs one at a time. */
 export type Lane = {
   next: () => string | undefined | Promise<string | undefined>
-  /** Returns true for a file that needs a process of its own. */
-  isAlone: (path: string) => boolean
+  /** Files of one group share a process. A file without a group has one of its own. */
+  groupOf: (path: string) => string | undefined
   fileTimeoutMs: number
   /** Lets the lane use only the CPU time that the others leave. */
   isBackground?: boolean
@@ -125,8 +125,8 @@ export async function runLane(lane: Lane, onResult: (result: FileResult) => void
     shared = undefined
   }
   for (let path = await lane.next(); path !== undefined; path = await lane.next()) {
-    if (lane.isAlone(path)) {
-      endShared()
+    if (lane.groupOf(path) !== lane.groupOf(lastPath)) endShared()
+    if (lane.groupOf(path) === undefined) {
       onResult(await new TestProcess(path, lane).results(path, 'exit', lane.fileTimeoutMs))
       continue
     }

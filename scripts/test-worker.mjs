@@ -8,6 +8,8 @@ import { describe } from 'node:test'
 import { pathToFileURL } from 'node:url'
 
 const ROOT = new URL('..', import.meta.url).href
+/** These replace the timers and the network of the whole process, which libraries go on using from one file to the next. */
+const LOADED_ONCE = /\/memory\/support\/(?:time|network)\.ts$/
 
 /**
  * Gives each test file its own instances of the helpers in `test` folders, so that their counters and fixtures do not depend on
@@ -18,6 +20,7 @@ registerHooks({
     const resolved = nextResolve(specifier, context)
     const instance = /\?file=\d+$/.exec(context.parentURL ?? '')?.[0]
     if (instance === undefined || !specifier.startsWith('.') || resolved.url.includes('?')) return resolved
+    if (LOADED_ONCE.test(resolved.url)) return resolved
     return /(?:^|\/)test\//.test(resolved.url.replace(ROOT, ''))
       ? { ...resolved, url: resolved.url + instance }
       : resolved

@@ -24,10 +24,10 @@ import { stageProgram } from './pack/program.ts'
 import { readRepo, repoRoot } from './repo.ts'
 import { leaveCertificatesToNpm } from './test-certificates.ts'
 import {
+  groupOf,
   hasDepth,
   inStartOrder,
   isAllowedSkip,
-  isAlone,
   isDelicate,
   isPure,
   isQuick,
@@ -41,7 +41,7 @@ import { conclude, describeFile, describeSlowest, type FileResult } from './test
 const FILE_TIMEOUT_MS = 600_000
 const FULL_DEPTH = '5'
 const IDLE_WINDOW_MS = 2_000
-const IDLE_PROCESSORS_MIN = 0.6
+const IDLE_PROCESSORS_MIN = 0.5
 
 const CHECKS = {
   types: ['node_modules/typescript/bin/tsc', '-b'],
@@ -85,16 +85,22 @@ async function bundleProgram(): Promise<void> {
 }
 
 /**
- * Runs two files at a time. While both wait for real processes, a third lane computes in the background. After that, it
- * takes short files whenever a processor is idle.
+ * Runs two files at a time. While both wait for real processes, a third lane computes in the background. After that, two
+ * more lanes take short files whenever a processor is idle.
  */
 async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean): Promise<FileResult[]> {
   console.log(`▶ tests: ${files.length} files`)
   const queue = inStartOrder(files)
   const results: FileResult[] = []
-  const lane: Lane = { next: () => queue.shift(), isAlone, fileTimeoutMs: FILE_TIMEOUT_MS }
-  const nextIfIdle = async (): Promise<string | undefined> => {
-    while (queue.some(isAlone)) {
+  const lane: Lane = { next: () => queue.shift(), groupOf, fileTimeoutMs: FILE_TIMEOUT_MS }
+  let asked = Promise.resolve<string | undefined>(undefined)
+  // One lane measures at a time, so that two do not start for the same idle processor.
+  const nextIfIdle = (): Promise<string | undefined> => {
+    asked = asked.then(whenIdle)
+    return asked
+  }
+  const whenIdle = async (): Promise<string | undefined> => {
+    while (queue.some(startsProcesses)) {
       const isIdle = (await idleProcessors(IDLE_WINDOW_MS)) >= IDLE_PROCESSORS_MIN
       const isDelicateLeft = files.some((path) => isDelicate(path) && !results.some((result) => result.path === path))
       if (isIdle && !isDelicateLeft) return queue.pop()
@@ -103,11 +109,11 @@ async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean
   }
   const nextPure = (): string | undefined => {
     const index = queue.findIndex(isPure)
-    return index >= 0 && queue.some(isAlone) ? queue.splice(index, 1)[0] : undefined
+    return index >= 0 && queue.some(startsProcesses) ? queue.splice(index, 1)[0] : undefined
   }
   const background: Lane = {
     next: nextPure,
-    isAlone,
+    groupOf,
     fileTimeoutMs: 3 * FILE_TIMEOUT_MS,
     isBackground: true,
   }
@@ -117,7 +123,8 @@ async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean
   }
   const third = async (): Promise<void> => {
     await runLane(background, onResult)
-    await runLane({ ...lane, next: nextIfIdle }, onResult)
+    const spare = { ...lane, next: nextIfIdle }
+    await Promise.all([runLane(spare, onResult), runLane(spare, onResult)])
   }
   if (isOneLane) await runLane({ ...background, next: lane.next }, onResult)
   else await Promise.all([runLane(lane, onResult), runLane(lane, onResult), third()])
@@ -141,7 +148,7 @@ async function main(): Promise<number> {
   leaveCertificatesToNpm(folderOfRun('trust'))
   // A run starts hundreds of processes, and each would strip the types of the same files and compile them again.
   process.env.NODE_COMPILE_CACHE = folderOfRun('compiled')
-  if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => !isAlone(path))])
+  if (values.watch) return run([...sources, '--test', '--watch', ...files.filter((path) => groupOf(path) === 'plain')])
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest || values['no-checks'] ? [] : await runChecks()
   if (files.some(startsProcesses) && !failedChecks.includes('types')) await bundleProgram()

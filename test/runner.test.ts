@@ -29,12 +29,13 @@ async function linesOf(contents: Record<string, string>, fileTimeoutMs = 120_000
     return join(folder, `${name}.mjs`)
   })
   const results: FileResult[] = []
-  const isAlone = (path: string): boolean => basename(path).startsWith('alone')
-  await runLane({ next: () => queue.shift(), isAlone, fileTimeoutMs }, (result) => results.push(result))
+  const groupOf = (path: string) =>
+    basename(path).startsWith('alone') ? undefined : String(path.endsWith('Other.mjs'))
+  await runLane({ next: () => queue.shift(), groupOf, fileTimeoutMs }, (result) => results.push(result))
   return conclusionOf(results).lines
 }
 
-test('files share a process, but not their hooks or the state of their helpers', async () => {
+test('files of one group share a process, but not their hooks or the state of their helpers', async () => {
   writeFileSync(join(folder, 'helper.mjs'), 'export const calls = []')
   const lines = await linesOf({
     first: `import { calls } from './helper.mjs'
@@ -45,9 +46,10 @@ test('files share a process, but not their hooks or the state of their helpers',
     second: `import { calls } from './helper.mjs'
       test('b', () => assert.deepEqual(calls, []))
       test('c', () => assert.deepEqual(log, ['before', 'a', 'each', 'after']))`,
-    alone: `test('d', () => assert.equal(globalThis.log, undefined))`,
+    ofOther: `test('d', () => { assert.equal(globalThis.log, undefined); globalThis.log = [] })`,
+    alone: `test('e', () => assert.equal(globalThis.log, undefined))`,
   })
-  assert.deepEqual(lines, ['tests: 4 passed, 0 failed, 0 skipped'])
+  assert.deepEqual(lines, ['tests: 5 passed, 0 failed, 0 skipped'])
 })
 
 test("tests do not inherit a developer's own settings", async (t) => {

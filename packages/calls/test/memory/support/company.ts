@@ -1,6 +1,6 @@
 /**
  * The company of the tests with processes, in memory: real nodes, watchers and commands on the mesh, the store and the clock of
- * `testkit`. Importing this file takes over the timers, the network and the children of the process, so each test file has its own.
+ * `testkit`. Importing this file takes over the timers, the network and the children of the process, so only the files of this folder can share one.
  */
 import { clock, runClock } from './time.ts'
 import './network.ts'

@@ -9,7 +9,8 @@ const TEST_MS_MAX = 3_600_000
 /** Work that goes on without a timer. */
 const BUSY = /^(?:Immediate|FSReq|CloseReq)/
 
-export const clock = new ManualClock(Date.now())
+const realNow = Date.now
+export const clock = new ManualClock(realNow())
 
 class Timer {
   #cancel = () => undefined
@@ -62,7 +63,9 @@ syncBuiltinESMExports()
 
 /** Lets time pass until the returned function is called. */
 export const runClock = () => {
-  let testStartMs = 0
+  // An earlier file has let time pass, but HTTP's `Date` header shows the real time.
+  clock.stepWall(realNow() - clock.wallMs())
+  let testStartMs = clock.monotonicMs()
   beforeEach(() => {
     testStartMs = clock.monotonicMs()
   })
