@@ -4,29 +4,15 @@ import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
-import { hasConverged, stateOf } from './support/cluster-view.ts'
-import { freePort } from './support/free-port.ts'
-import { NativeSession } from './support/native-agent.ts'
-import { Cluster, FAST, type NodeProcess } from './support/node-process.ts'
-import { until } from './support/wait.ts'
-import { ZyndAgent } from './support/zynd-agent.ts'
-
-/** Runs a test with its own cluster. */
-const withCluster = async (
-  size: number,
-  settings: readonly string[],
-  work: (cluster: Cluster) => Promise<void>,
-): Promise<void> => {
-  const cluster = await Cluster.start(size, settings)
-  try {
-    await work(cluster)
-  } finally {
-    await cluster.stop()
-  }
-}
+import { hasConverged, stateOf } from '../e2e/support/cluster-view.ts'
+import { freePort } from '../e2e/support/free-port.ts'
+import { NativeSession } from '../e2e/support/native-agent.ts'
+import { FAST } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { type LocalNode, withCluster } from './nodes.ts'
 
 test('a token can drain the node and revert it, is not shown in the list, and is rejected after it is revoked', () =>
   atBuiltDesk(async (desk) => {
@@ -97,14 +83,14 @@ test('node forget removes a dead node from the lists of the given nodes, and sen
     await withCluster(3, [...FAST, `security.admin_token_file=${file}`], async (cluster) => {
       const [first, second, third] = [cluster.node(0), cluster.node(1), cluster.node(2)]
       await until(20_000, 'converged', () => hasConverged(first.url, 3))
-      const forget = (name: string, ...nodes: readonly NodeProcess[]) => {
+      const forget = (name: string, ...nodes: readonly LocalNode[]) => {
         const registries = nodes.flatMap(({ url }) => ['--registry', url])
         return desk.call(['node', 'forget', name, ...registries], { ROLLCALL_ADMIN_TOKEN: token })
       }
       const early = await forget('node-2', first)
       assert.match(early.stderr, /node-2 is not dead; stop it first/)
       assert.equal((await forget('node-9', first)).code, 3)
-      await third.kill()
+      await third.stop()
       for (const { url } of [first, second])
         await until(30_000, 'dead', async () => (await stateOf(url, third.nodeId)) === 'dead')
       const alone = await forget('node-2', first)
@@ -120,9 +106,9 @@ test('node forget removes a dead node from the lists of the given nodes, and sen
 test('a ban removes an agent and is listed until it is lifted', () =>
   atBuiltDesk((desk) =>
     withCluster(1, FAST, async (cluster) => {
-      const { url, dataDir } = cluster.node(0)
+      const { url } = cluster.node(0)
       desk.environment.ROLLCALL_REGISTRY_URL = url
-      const key = ['--set', `mesh.cluster_key_file=${join(dataDir, '..', 'cluster.key')}`]
+      const key = ['--set', `mesh.cluster_key_file=${cluster.keyFile}`]
       const agent = new ZyndAgent('banned')
       assert.equal((await agent.register(url)).status, 201)
       assert.equal((await desk.call(['ban', 'banned', ...key])).code, 0)
@@ -139,7 +125,7 @@ test('info and search --all-nodes exit with 1 and name the nodes that differ', (
       // The public address of the second node leads to another cluster, which does not know the entity.
       withCluster(1, FAST, async (cluster) => {
         const first = cluster.node(0)
-        await (await cluster.add({ settings: [`http.public_url=${other.node(0).url}`] })).ready()
+        await cluster.add([`http.public_url=${other.node(0).url}`])
         desk.environment.ROLLCALL_REGISTRY_URL = first.url
         const agent = new ZyndAgent('seen by some')
         await agent.register(first.url)
@@ -159,10 +145,8 @@ test('--all-nodes uses the given registry URLs for nodes whose public URL is unr
   atBuiltDesk((desk) =>
     withCluster(1, FAST, async (cluster) => {
       const first = cluster.node(0).url
-      const listen = `127.0.0.1:${await freePort()}`
-      const second = `http://${listen}`
-      await cluster.add({ settings: [`http.listen=${listen}`, 'http.public_url=http://node-1.invalid:8080'] })
-      await until(20_000, 'converged', async () => (await fetch(`${second}/ready`)).ok && hasConverged(first, 2))
+      const { url: second } = await cluster.add(['http.public_url=http://node-1.invalid:8080'])
+      await until(20_000, 'converged', () => hasConverged(first, 2))
       const without = await desk.call(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: first })
       assert.match(without.stdout, /^one node answered; no answer from node-1$/m)
       const all = await desk.call(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: `${first},${second}` })
@@ -217,7 +201,7 @@ test('C3: rollcall remove frees the capacity of entities that were deregistered,
     withCluster(2, [...FAST, 'tombstone.retention_seconds=3600'], async (cluster) => {
       const [first, second] = [cluster.node(0), cluster.node(1)]
       desk.environment.ROLLCALL_REGISTRY_URL = first.url
-      const key = `mesh.cluster_key_file=${join(dirname(first.dataDir), 'cluster.key')}`
+      const key = `mesh.cluster_key_file=${cluster.keyFile}`
       const remove = async (...args: readonly string[]) => {
         const { code, stdout, stderr } = await desk.call(['remove', ...args, '--json', '--set', key])
         assert.equal(code, 0, stderr)
@@ -258,12 +242,12 @@ test('remove --deregistered keeps nodes, developers, and entities that any node 
     const { port } = liar.address() as AddressInfo
     try {
       await withCluster(1, FAST, async (cluster) => {
-        const { url, dataDir, nodeId } = cluster.node(0)
+        const { url, nodeId } = cluster.node(0)
         reported.push(nodeId)
-        await (await cluster.add({ settings: [`http.public_url=http://127.0.0.1:${port}`] })).ready()
+        await cluster.add([`http.public_url=http://127.0.0.1:${port}`])
         assert.equal((await agent.register(url)).status, 201)
         await until(20_000, 'converged', () => hasConverged(url, 2))
-        const key = `mesh.cluster_key_file=${join(dirname(dataDir), 'cluster.key')}`
+        const key = `mesh.cluster_key_file=${cluster.keyFile}`
         const args = ['--deregistered', '--older-than', '0s', '--registry', url, '--set', key, '--json']
         const { stdout, stderr } = await desk.call(['remove', ...args])
         assert.equal(JSON.parse(stdout).removed, 0, stderr)

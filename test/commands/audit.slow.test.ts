@@ -5,21 +5,23 @@ import { after, before, test } from 'node:test'
 import { type AuditLink, auditKey, nextLink, putLink, readLinkRow } from '@rollcall/core'
 import { LevelStore } from '@rollcall/store-level'
 import { atBuiltDesk, type Desk, type Ended } from '../../packages/cli/test/command.ts'
-import { hasConverged } from './support/cluster-view.ts'
-import { Cluster } from './support/node-process.ts'
-import { ReverseProxy } from './support/reverse-proxy.ts'
-import { until } from './support/wait.ts'
-import { ZyndAgent } from './support/zynd-agent.ts'
+import { hasConverged } from '../e2e/support/cluster-view.ts'
+import { FAST } from '../e2e/support/node-process.ts'
+import { ReverseProxy } from '../e2e/support/reverse-proxy.ts'
+import { until } from '../e2e/support/wait.ts'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { Nodes, withCluster } from './nodes.ts'
 
 const AGENTS = 6
-let cluster: Cluster
+const cluster = new Nodes(FAST)
 
 before(async () => {
-  cluster = await Cluster.start(2)
+  await cluster.add()
+  await cluster.add()
   for (let i = 0; i < AGENTS; i++) await new ZyndAgent(`audited ${i}`).register(cluster.node(0).url)
   await until(20_000, 'converged', () => hasConverged(cluster.node(0).url, 2))
 })
-after(() => cluster.stop())
+after(() => cluster.clear())
 
 const verify = (desk: Desk, ...args: readonly string[]): Promise<Ended> =>
   desk.call(['audit', 'verify', ...args], { ROLLCALL_REGISTRY_URL: cluster.node(0).url })
@@ -45,18 +47,17 @@ const withModifiedChain = async (
 ): Promise<void> => {
   const node = cluster.node(1)
   const location = join(node.dataDir, 'store')
-  await node.kill('SIGTERM')
+  await node.stop()
   const before = await withStore(location, async (store) => {
     const links = await linksOf(store)
     await work(store, links)
     return links
   })
   await node.start()
-  await node.ready()
   try {
     await look()
   } finally {
-    await node.kill('SIGTERM')
+    await node.stop()
     await withStore(location, async (store) => {
       const now = await linksOf(store)
       const surplus = now.filter(({ number }) => number > before.length)
@@ -64,7 +65,6 @@ const withModifiedChain = async (
       await store.write([...undo, ...before.map(putLink)], { durable: true })
     })
     await node.start()
-    await node.ready()
   }
 }
 
@@ -122,18 +122,16 @@ test('A1: unmodified chains are ok on every node', () =>
     assert.match(stdout, /^node-0 +ok +\d+ +- +node-1 +ok/m)
   }))
 
-test('A1: the chains of a cluster in which nothing has happened are ok', async (t) => {
-  const idle = await Cluster.start(2)
-  t.after(() => idle.stop())
-  await idle.connected()
-  await atBuiltDesk(async (desk) => {
-    const { value } = await until(20_000, 'witnessed', async () => {
-      const ended = await desk.call(['audit', 'verify', '--all-nodes', '--registry', idle.node(0).url])
-      return ended.code === 0 && ended
-    })
-    assert.match(value.stdout, /^node-0 +ok +1 +- +node-1 +ok/m)
-  })
-})
+test('A1: the chains of a cluster in which nothing has happened are ok', () =>
+  withCluster(2, FAST, (idle) =>
+    atBuiltDesk(async (desk) => {
+      const { value } = await until(20_000, 'witnessed', async () => {
+        const ended = await desk.call(['audit', 'verify', '--all-nodes', '--registry', idle.node(0).url])
+        return ended.code === 0 && ended
+      })
+      assert.match(value.stdout, /^node-0 +ok +1 +- +node-1 +ok/m)
+    }),
+  ))
 
 test('A1: a modified link is reported with its number, even if the node claims that its chain is valid', () =>
   withModifiedChain(
@@ -207,9 +205,8 @@ test('A1: a head with an invalid signature is ignored', async () => {
   }
 })
 
-test('A1: without another node, the result is tail_unwitnessed, which is not ok', async () => {
-  const alone = await Cluster.start(1)
-  try {
+test('A1: without another node, the result is tail_unwitnessed, which is not ok', () =>
+  withCluster(1, FAST, async (alone) => {
     await new ZyndAgent('alone').register(alone.node(0).url)
     await atBuiltDesk(async (desk) => {
       const args = ['audit', 'verify', '--json', '--registry', alone.node(0).url]
@@ -218,10 +215,7 @@ test('A1: without another node, the result is tail_unwitnessed, which is not ok'
       assert.deepEqual([code, ok, result], [1, false, 'tail_unwitnessed'])
       assert.match(nodes[0].advice[0], /^the cluster has no other node/)
     })
-  } finally {
-    await alone.stop()
-  }
-})
+  }))
 
 test('audit verify exits with 5 if the node is unreachable', () =>
   atBuiltDesk(async (desk) => {

@@ -3,32 +3,20 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
-import { hasConverged } from './support/cluster-view.ts'
-import { Cluster, FAST } from './support/node-process.ts'
-import { until } from './support/wait.ts'
-import { ZyndAgent } from './support/zynd-agent.ts'
-
-const withCluster = async (
-  size: number,
-  settings: readonly string[],
-  work: (cluster: Cluster) => Promise<void>,
-): Promise<void> => {
-  const cluster = await Cluster.start(size, settings)
-  try {
-    await work(cluster)
-  } finally {
-    await cluster.stop()
-  }
-}
+import { hasConverged } from '../e2e/support/cluster-view.ts'
+import { FAST } from '../e2e/support/node-process.ts'
+import { until } from '../e2e/support/wait.ts'
+import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
+import { type Nodes, withCluster } from './nodes.ts'
 
 const ok = async (desk: Desk, ...args: readonly string[]): Promise<string> => {
-  const { code, stdout, stderr } = await desk.run(args)
+  const { code, stdout, stderr } = await desk.call(args)
   assert.equal(code, 0, stderr)
   return stdout
 }
 
-const settled = (cluster: Cluster): Promise<unknown> =>
-  until(30_000, 'converged', () => hasConverged(cluster.node(0).url, cluster.nodes.length))
+const settled = (cluster: Nodes): Promise<unknown> =>
+  until(30_000, 'converged', () => hasConverged(cluster.node(0).url, cluster.all.length))
 
 test('T2: restoring an old backup reverts neither deregistrations nor updates', () =>
   atBuiltDesk((desk) =>
@@ -39,13 +27,13 @@ test('T2: restoring an old backup reverts neither deregistrations nor updates', 
       await settled(cluster)
 
       const file = desk.path('node-1.backup')
+      // The lock of the store must hold against another process.
       const running = await desk.run(['backup', file, '--data', restored.dataDir])
       assert.deepEqual([running.code, /a node is running on .*; stop it first/.test(running.stderr)], [4, true])
-      await restored.kill('SIGTERM')
+      await restored.stop()
       const made = JSON.parse(await ok(desk, 'backup', file, '--data', restored.dataDir, '--json'))
       assert.deepEqual([made.node_id, made.has_key], [restored.nodeId, true])
       await restored.start()
-      await restored.ready()
 
       await ended.deregister(stays.url)
       await changed.update(stays.url, { summary: 'Changed after the copy.' })
@@ -56,20 +44,19 @@ test('T2: restoring an old backup reverts neither deregistrations nor updates', 
         async () => (await ended.get(stays.url)).body.error === 'entity_not_found',
       )
 
-      await restored.kill('SIGTERM')
-      const rejected = await desk.run(['restore', file, '--data', restored.dataDir])
+      await restored.stop()
+      const rejected = await desk.call(['restore', file, '--data', restored.dataDir])
       assert.deepEqual([rejected.code, /is not empty/.test(rejected.stderr)], [4, true])
-      const forced = await desk.run(['restore', file, '--data', restored.dataDir, '--force'])
+      const forced = await desk.call(['restore', file, '--data', restored.dataDir, '--force'])
       assert.equal(forced.code, 0, forced.stderr)
       assert.match(forced.stderr, /secrets that were revoked or replaced since the backup work again/)
       const { nodeId } = restored
       await restored.start()
       assert.equal(restored.nodeId, nodeId, 'the key was in the backup')
-      await restored.ready()
       // The node returns old data until its first sync.
       await until(15_000, 'the deregistration', async () => (await ended.get(restored.url)).status === 404)
       await until(30_000, 'equal', () => hasConverged(restored.url, 2))
-      for (const { url } of cluster.nodes) {
+      for (const { url } of cluster.all) {
         assert.equal((await ended.get(url)).status, 404, 'the entity stays deregistered')
         assert.equal((await changed.get(url)).body.summary, 'Changed after the copy.')
       }
@@ -86,7 +73,7 @@ test('a running node sends a backup without its key to holders of an admin token
       await agent.register(node.url)
       const file = desk.path('online')
       const online = ['backup', file, '--online', '--registry', node.url]
-      assert.equal((await desk.run(online)).code, 2)
+      assert.equal((await desk.call(online)).code, 2)
       assert.equal((await desk.call([...online, '--token', 'rca_none'])).code, 4)
       assert.equal(
         (await desk.call(['backup', file, '--online', '--token', 'x', '--registry', 'http://127.0.0.1:1'])).code,
@@ -96,11 +83,10 @@ test('a running node sends a backup without its key to holders of an admin token
       assert.deepEqual([made.node_id, made.has_key], [node.nodeId, false])
 
       const { nodeId } = node
-      await node.kill('SIGTERM')
+      await node.stop()
       // The backup has no key, so the existing key is kept.
       await ok(desk, 'restore', file, '--data', node.dataDir, '--force')
       await node.start()
-      await node.ready()
       assert.equal(node.nodeId, nodeId)
       assert.equal((await agent.get(node.url)).status, 200)
     })
@@ -110,7 +96,7 @@ test('a truncated or modified backup is rejected with an error message', () =>
   atBuiltDesk((desk) =>
     withCluster(1, FAST, async (cluster) => {
       const node = cluster.node(0)
-      await node.kill('SIGTERM')
+      await node.stop()
       const file = desk.path('copy')
       await ok(desk, 'backup', file, '--data', node.dataDir)
       const whole = readFileSync(file)
