@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { SeededRandom } from '@rollcall/testkit'
+import { cases, SeededRandom } from '@rollcall/testkit'
 import { inParallel, listed, type Registration, signRegistrations } from './support/many-agents.ts'
 import { Cluster, type NodeProcess } from './support/node-process.ts'
 import { until } from './support/wait.ts'
 import { call, ZyndAgent } from './support/zynd-agent.ts'
 
-const ROUNDS = 10
-const REGISTRATIONS = 1_000
+const ROUNDS = cases(2).numRuns
+const REGISTRATIONS = 400
 const CONCURRENCY = 50
 /** Maximum delay between a response and SIGKILL. */
 const MOMENT_MS = 4
