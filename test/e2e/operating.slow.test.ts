@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { withOpenAccess } from '@rollcall/testkit'
 import type { Running } from '../../packages/cli/test/command.ts'
 import { SingleNodeAgent } from './support/beating.ts'
@@ -27,10 +27,15 @@ const FAST_ENVIRONMENT = Object.fromEntries(
 const machines: Machine[] = []
 const nodes: NodeProcess[] = []
 
-after(async () => {
-  for (const node of nodes) await node.kill()
-  for (const machine of machines) await machine.clear()
-})
+/** Like `test`, and ends the nodes afterwards: they would take processor time during all later tests. */
+const scenario = (title: string, work: (t: TestContext) => Promise<void>) =>
+  test(title, async (t) => {
+    t.after(async () => {
+      for (const node of nodes.splice(0)) await node.kill()
+      for (const machine of machines.splice(0)) await machine.clear()
+    })
+    await work(t)
+  })
 
 const newMachine = (): Machine => {
   const machine = new Machine(FAST_ENVIRONMENT)
@@ -67,7 +72,7 @@ const addNode = async (first: Machine, address: string, machine: Machine, name: 
   return running
 }
 
-test('an operator adds, backs up, restores and replaces nodes', async () => {
+scenario('an operator adds, backs up, restores and replaces nodes', async () => {
   const [a, b, c] = [newMachine(), newMachine(), newMachine()]
   const first = await nodeIn(a)
   const second = await addNode(a, first.mesh, b, 'node-b')
@@ -94,46 +99,44 @@ test('an operator adds, backs up, restores and replaces nodes', async () => {
   await a.run('rollcall restore', { 'rollcall-2026-01-31.backup': '*.backup' })
 })
 
-test('an operator starts a cluster', async () => {
+scenario('an operator starts a cluster', async (t) => {
   const a = newMachine()
   const http = `127.0.0.1:${await freePort()}`
+  const url = `http://${http}`
   const addresses = { 'node-a.example.org': await onLoopback(http) }
   const node = a.start('rollcall node start --name node-a', addresses)
   await node.printed(/started: API/)
-  await until(20_000, 'converged', () => hasConverged(`http://${http}`, 1))
+  await until(20_000, 'converged', () => hasConverged(url, 1))
   await a.shell('test -f data/cluster.key')
-  a.set(REGISTRY, `http://${http}`)
+  a.set(REGISTRY, url)
   await a.run('rollcall team create payments --data .', { '--data .': '--data data' })
-  node.kill('SIGTERM')
+
+  await t.test('an operator finds out why an agent is not active', async () => {
+    const agent = new ZyndAgent('weather')
+    assert.equal((await agent.register(url)).status, 201)
+    const beating = new SingleNodeAgent(agent, { url })
+    await until(20_000, 'active', async () => (await agent.status(url)) === 'active')
+    await beating.stop()
+    await until(40_000, 'inactive', async () => (await agent.status(url)) === 'inactive')
+    const { stdout } = await a.start('rollcall doctor weather').ended
+    assert.match(stdout, /not running/)
+    assert.match(await a.run('rollcall history weather'), /silence/)
+  })
+
+  await t.test('an operator finds out why a node does not become ready', async () => {
+    const b = newMachine()
+    const [, mesh] = /, mesh (\S+\/p2p\/\w+)/.exec(node.stdout + node.stderr) ?? assert.fail(node.stdout)
+    const lost = await addNode(a, `127.0.0.1:${await freePort()}`, b, 'node-b')
+    const [, reason] = /^ready +no: ([^;]+)/m.exec(await b.shell('! rollcall node status')) ?? []
+    assert.ok(PAGE.includes(`| ${reason} `), `the page explains: ${reason}`)
+    await lost.printed(/dial failed/)
+    lost.kill('SIGTERM')
+    await lost.ended
+    await nodeIn(b, { name: 'node-b', join: [mesh] })
+  })
 })
 
-test('an operator finds out why a node does not become ready', async () => {
-  const [a, b] = [newMachine(), newMachine()]
-  const { mesh } = await nodeIn(a)
-  const lost = await addNode(a, `127.0.0.1:${await freePort()}`, b, 'node-b')
-  const [, reason] = /^ready +no: ([^;]+)/m.exec(await b.shell('! rollcall node status')) ?? []
-  assert.ok(PAGE.includes(`| ${reason} `), `the page explains: ${reason}`)
-  await lost.printed(/dial failed/)
-  lost.kill('SIGTERM')
-  await lost.ended
-  await nodeIn(b, { name: 'node-b', join: [mesh] })
-})
-
-test('an operator finds out why an agent is not active', async () => {
-  const a = newMachine()
-  const node = await nodeIn(a)
-  const agent = new ZyndAgent('weather')
-  assert.equal((await agent.register(node.url)).status, 201)
-  const beating = new SingleNodeAgent(agent, node)
-  await until(20_000, 'active', async () => (await agent.status(node.url)) === 'active')
-  await beating.stop()
-  await until(40_000, 'inactive', async () => (await agent.status(node.url)) === 'inactive')
-  const { stdout } = await a.start('rollcall doctor weather').ended
-  assert.match(stdout, /not running/)
-  assert.match(await a.run('rollcall history weather'), /silence/)
-})
-
-test('an operator makes room on a full node, bans a stranger and registers a developer', async () => {
+scenario('an operator makes room on a full node, bans a stranger and registers a developer', async () => {
   const a = newMachine()
   const { url } = await nodeIn(a, { settings: ['limits.entities=10'] })
   const [gone, spam, late] = [new ZyndAgent('gone'), new ZyndAgent('spam-agent'), new ZyndAgent('late')]
@@ -157,7 +160,7 @@ test('an operator makes room on a full node, bans a stranger and registers a dev
   assert.match(await a.shell('rollcall --key .zynd/developer.json developer show'), /ada-labs/)
 })
 
-test('an operator replaces the cluster key', async () => {
+scenario('an operator replaces the cluster key', async () => {
   const a = newMachine()
   const node = await nodeIn(a)
   const mint = async (scope) => JSON.parse(await a.shell(`rollcall token mint --cluster --scope ${scope} --json`))

@@ -22,11 +22,11 @@ export const BEAT_INTERVAL_MS = 500
 export class SingleNodeAgent implements BeatingAgent {
   readonly agent: ZyndAgent
   acks = 0
-  readonly #node: NodeProcess
+  readonly #node: Pick<NodeProcess, 'url'>
   readonly #timer: NodeJS.Timeout
   #socket: WebSocket | undefined
 
-  constructor(agent: ZyndAgent, node: NodeProcess) {
+  constructor(agent: ZyndAgent, node: Pick<NodeProcess, 'url'>) {
     this.agent = agent
     this.#node = node
     this.#timer = setInterval(() => this.#beat(), BEAT_INTERVAL_MS)
