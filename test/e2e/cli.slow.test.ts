@@ -38,7 +38,7 @@ const asAgent = (work: (desk: Desk, id: string) => Promise<void>): Promise<void>
 
 /** Runs a command with --json, checks its exit code and returns the output. */
 const json = async (desk: Desk, args: readonly string[], code = 0): Promise<Record<string, unknown>> => {
-  const ended = await desk.run([...args, '--json'])
+  const ended = await desk.call([...args, '--json'])
   assert.equal(ended.code, code, `${args.join(' ')}: ${ended.stderr}`)
   return JSON.parse(ended.stdout)
 }
@@ -241,12 +241,12 @@ test('search --all-nodes and info --all-nodes report an unreachable node', () =>
   asAgent(async (desk, id) => {
     await json(desk, ['register', '--name', 'half-seen', '--url', 'http://a'])
     const search = ['search', 'half-seen', '--status', 'any', '--all-nodes']
-    await until(5_000, 'agreement', async () => (await desk.run(search)).code === 0)
+    await until(5_000, 'agreement', async () => (await desk.call(search)).code === 0)
     const away = cluster.node(2)
     await away.kill('SIGKILL')
     try {
       for (const args of [search, ['info', id, '--all-nodes']]) {
-        const { code, stdout } = await desk.run(args)
+        const { code, stdout } = await desk.call(args)
         assert.match(stdout, /^2 nodes agree; no answer from node-2$/m)
         assert.equal(code, 1)
       }

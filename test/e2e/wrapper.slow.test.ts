@@ -4,11 +4,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { atBuiltDesk, type Desk, Running } from '../../packages/cli/test/command.ts'
-import { repoRoot } from '../../scripts/repo.ts'
-import { Cluster, killWithThisProcess } from './support/node-process.ts'
+import { Cluster, killWithThisProcess, ROLLCALL } from './support/node-process.ts'
 import { until, within } from './support/wait.ts'
 
 const cluster = await Cluster.start(1)
@@ -119,14 +117,7 @@ test('the command ends when the wrapper is killed', () =>
 /** Runs the command in a terminal, which the program `script` provides. */
 const atTerminal = (desk: Desk, args: readonly string[], script: string): Running => {
   writeFileSync(desk.path('command.sh'), script)
-  const words = [
-    process.execPath,
-    join(repoRoot, 'packages/cli/bin/rollcall.js'),
-    ...args,
-    '--',
-    'sh',
-    desk.path('command.sh'),
-  ]
+  const words = [process.execPath, ROLLCALL, ...args, '--', 'sh', desk.path('command.sh')]
   const child = spawn('script', ['-qefc', `exec '${words.join("' '")}'`, '/dev/null'], { env: desk.environment })
   killWithThisProcess(child)
   return new Running(child)
@@ -159,7 +150,7 @@ test('a command whose first check fails is shown as starting, and nothing as sto
       const running = desk.start([...runArgs('late'), ...check, '--', 'sh', '-c', trapping([])])
       await running.printed(/^starting; waiting until the endpoint answers: \S+ answered 503$/m)
       await until(20_000, 'the report of the failed check', async () =>
-        /answered 503/.test((await desk.run(['info', 'late', '--registry', url])).stdout),
+        /answered 503/.test((await desk.call(['info', 'late', '--registry', url])).stdout),
       )
       status = 200
       await running.printed(/is running/)
