@@ -15,6 +15,8 @@ const WAIT_MS = 90_000
 export const TUTORIAL = readFileSync(join(repoRoot, 'docs/tutorial.md'), 'utf8')
 /** Code blocks, and the sentences that tell the reader to do something. */
 const STEPS = /^```(?<kind>\w+)\n(?<code>.*?)^```$|Save [^`]*? as `(?<file>[^`]+)`|(?<stop>Press Ctrl-C)/gms
+/** npx takes more processor time to find a command than a short one takes to run. Commands that keep running get the real npx. */
+const DIRECT_NPX = 'npx() { "./node_modules/.bin/$@"; }'
 
 /** `…` stands for any text, and columns may be wider. */
 const patternOf = (line: string): RegExp =>
@@ -44,10 +46,11 @@ class Terminals {
   readonly #network: Running
   readonly #running: Running[] = []
   readonly #started: Running[] = []
-  /** The variables of the terminal in which the short commands run. */
-  readonly #exports: string[] = []
+  /** The variables and functions of the terminal in which the short commands run. */
+  readonly #exports: string[]
 
-  constructor(folder: string, network: Running) {
+  constructor(folder: string, network: Running, profile: readonly string[]) {
+    this.#exports = [...profile]
     this.#folder = folder
     this.#network = network
   }
@@ -101,8 +104,16 @@ class Terminals {
   }
 }
 
-/** Follows the first `parts` in a folder in which rollcall is installed. Returns the number of commands. */
-export const followTutorial = async (folder: string, parts = Infinity, page = TUTORIAL): Promise<number> => {
+/**
+ * Follows the first `parts` in a folder in which rollcall is installed. Returns the number of commands.
+ * @param profile lines of the shell that precede each short command.
+ */
+export const followTutorial = async (
+  folder: string,
+  parts = Infinity,
+  page = TUTORIAL,
+  profile: readonly string[] = [],
+): Promise<number> => {
   const holder = spawn('unshare', [
     '--user',
     '--map-root-user',
@@ -113,7 +124,7 @@ export const followTutorial = async (folder: string, parts = Infinity, page = TU
   ])
   killWithThisProcess(holder)
   const network = new Running(holder)
-  const terminals = new Terminals(folder, network)
+  const terminals = new Terminals(folder, network, profile)
   process.once('exit', terminals.kill)
   let [name, typed] = ['', 0]
   try {
@@ -152,6 +163,6 @@ export const testTutorial = (page: string): void => {
     mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
     symlinkSync(ROLLCALL, join(folder, 'node_modules/.bin/rollcall'))
     writeFileSync(join(folder, 'package.json'), '{}')
-    assert.ok((await followTutorial(folder, Infinity, page)) > 20)
+    assert.ok((await followTutorial(folder, Infinity, page, [DIRECT_NPX])) > 20)
   })
 }
