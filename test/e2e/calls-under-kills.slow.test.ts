@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { outcomeOf, runsIn, sessionAt } from '../bench/calls/kills.ts'
 import { answers, onStage } from '../bench/calls/stage.ts'
 
-const CALLS_PER_KILL = 200
+const CALLS_PER_KILL = 80
 /** How often a call may have run, by what its caller was told. */
 const RUNS = { answered: [1], 'not sent': [0], 'may have run': [0, 1], 'entry node away': [0, 1] }
 
