@@ -12,11 +12,16 @@ import { Cluster } from './support/node-process.ts'
 import { until } from './support/wait.ts'
 
 const BYTES = 3_900_000
+/** In each shape, `calls` bodies would take more than the whole heap. */
 const SHAPES = {
-  text: { calls: 1_000, value: `"${'x'.repeat(BYTES)}"` },
-  'wide text': { calls: 100, value: `"€${'x'.repeat(BYTES)}"` },
-  objects: { calls: 100, value: `[${'{},'.repeat(BYTES / 3)}0]` },
+  text: { calls: 100, value: `"${'x'.repeat(BYTES)}"` },
+  'wide text': { calls: 50, value: `"€${'x'.repeat(BYTES)}"` },
+  objects: { calls: 20, value: `[${'{},'.repeat(BYTES / 3)}0]` },
 }
+/** So many connections also test what a node keeps for each of them. All routes of a node share that code. */
+const CROWD = 1_000
+/** Their bodies are three times the heap. */
+const RELAYED = 200
 const rpc = (name, args) =>
   `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"${name}","arguments":${args}}}`
 
@@ -90,7 +95,8 @@ test('a node with a small heap refuses what it has no room for, and serves anoth
       [edge, '/v1/calls', byId],
     ]
     for (const [node, path, bodyOf, more] of ENTRANCES)
-      for (const [shape, { calls, value }] of Object.entries(SHAPES)) {
+      for (const [shape, { calls: enough, value }] of Object.entries(SHAPES)) {
+        const calls = shape === 'text' && path === '/v1/calls' ? CROWD : enough
         const what = `${shape} at ${node.name}${path}`
         held = 0
         const { statuses, stop } = flood(
@@ -140,8 +146,8 @@ test('a node with a small heap refuses what it has no room for, and serves anoth
     const isRelayed = async () =>
       (await fetch(`http://${relay}/shop/site/`, { headers: { authorization: `Bearer ${other}` } })).status
     await until(60_000, 'the exposed server', async () => (await isRelayed()) === 200)
-    const { statuses, stop } = flood(`http://${relay}/shop/site/`, headers, Buffer.from(SHAPES.text.value), 1_000)
-    await until(90_000, 'each relayed call', async () => statuses.length + arrived >= 1_000)
+    const { statuses, stop } = flood(`http://${relay}/shop/site/`, headers, Buffer.from(SHAPES.text.value), RELAYED)
+    await until(90_000, 'each relayed call', async () => statuses.length + arrived >= RELAYED)
     assert.ok(await isServed(full))
     stop()
     assert.deepEqual([...full.faults, ...edge.faults], [])
