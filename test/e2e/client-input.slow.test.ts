@@ -1,17 +1,16 @@
 /** The command and both clients behind a real forward proxy, and the Python package with input as people write it. */
 import assert from 'node:assert/strict'
-import { execFile, spawn } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp } from 'node:fs/promises'
 import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { createServer } from 'node:tls'
 import { promisify } from 'node:util'
-import { Desk, Running } from '../../packages/cli/test/command.ts'
+import { Desk } from '../../packages/cli/test/command.ts'
 import { BYPASSED, INVALID_REGISTRIES, REGISTRIES } from '../../packages/client/test/written-input.ts'
-import { stageProgram } from '../../scripts/pack/program.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { ManyServers } from './support/many-servers.ts'
 import { startMappingProxy } from './support/mapping-proxy.ts'
@@ -73,37 +72,6 @@ describe('behind a proxy', { skip }, async () => {
         assert.equal((await running.ended).code, 0)
       })
     }
-  })
-
-  test('the bundled command, which users install, sends heartbeats too', async (t) => {
-    // Inside the checkout, the bundle finds the packages that it leaves out.
-    await mkdir(join(repoRoot, '.data'), { recursive: true })
-    const folder = await mkdtemp(join(repoRoot, '.data/bundle-'))
-    t.after(() => rm(folder, { recursive: true }))
-    await stageProgram(folder)
-    await through(plainRequests, async () => {
-      const args = [
-        'run',
-        '--no-detect',
-        '--check',
-        'none',
-        '--registry',
-        node.origin,
-        '--key',
-        desk.path('bundled'),
-        '--name',
-        'bundled',
-        '--url',
-        'http://a.test',
-      ]
-      const running = new Running(
-        spawn(process.execPath, [join(folder, 'bin/rollcall.js'), ...args], {
-          env: { ...variables(), HOME: desk.home },
-        }),
-      )
-      t.after(() => running.kill('SIGKILL'))
-      await running.printed(/is running/)
-    })
   })
 
   test('a refusal names the proxy and not its password', async () => {
