@@ -1,4 +1,4 @@
-/** End-to-end tests of `rollcall dev`, which `npm run cluster` starts. */
+/** End-to-end tests of `rollcall dev`, which `npm run cluster` starts. Each test starts on the data of the one before. */
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -94,7 +94,7 @@ const CALLS = [
 
 test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops every process', async () => {
   const port = await freePortRange(6)
-  const { child, seen, ended, shown } = startWith(CHECKOUT, port)
+  const { child, seen, ended, shown } = startCluster(port)
   await shown(/^all 7 servers are registered on all 3 nodes$/m)
   await shown(/^all nodes have converged$/m)
   for (let node = 0; node < 3; node++) {
@@ -158,41 +158,41 @@ test('the shop is active on all three nodes, its tools answer, and Ctrl-C stops 
   assert.match(seen.text, /stopping …\n$/)
 })
 
-test('after a restart, a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {
-  const { child, seen, ended, shown } = startCluster(await freePortRange(6))
-  await shown(/^all 7 servers are registered on all 3 nodes$/m)
+test('--agents starts numbered agents beside the stopped shop, and fewer nodes than before converge', async () => {
+  const port = await freePortRange(6)
+  const numbered = startWith(CHECKOUT, port, '--nodes', '1', '--agents', '2', '--instances', '0')
+  await numbered.shown(/^all 2 servers are registered on the node$/m)
+  await numbered.shown(/^all nodes have converged$/m)
+  await lists(port, [
+    'agent-1 healthy 1',
+    'agent-2 healthy 1',
+    ...SHOP.map((line) => line.replace(/healthy \d/, 'stopped 0')),
+  ])
+  process.kill(Number(/^agent-2 +\(pid (\d+)\)/m.exec(numbered.seen.text)?.[1]), 'SIGKILL')
+  await numbered.shown(/^agent-2 ended unexpectedly/m)
+  numbered.child.kill('SIGINT')
+  await numbered.ended
+})
+
+test('the next start lists no numbered agent, not even a killed one; a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {
+  const port = await freePortRange(6)
+  const { child, seen, ended, shown } = startCluster(port, '--nodes', '2')
+  await shown(/^all 7 servers are registered on all 2 nodes$/m)
+  await shown(/^all nodes have converged$/m)
+  await lists(port, SHOP)
   process.kill(Number(/lose an instance: kill -9 (\d+)$/m.exec(seen.text)?.[1]), 'SIGKILL')
   await shown(/^To restart it: ROLLCALL_SERVICE=\$\(cat \S+checkout.secret\) npx rollcall run /m)
   // On a busy machine, the threshold can pass before the table is drawn again.
-  await shown(/^checkout +zns:\w+…( +(suspect|failed)){3}$/m)
+  await shown(/^checkout +zns:\w+…( +(suspect|failed)){2}$/m)
   const [second] = pidsIn(seen.text).slice(1)
   assert.ok(second !== undefined)
   process.kill(second, 'SIGKILL')
   await shown(/^node-2 ended unexpectedly \(signal SIGKILL\)/m)
   await shown(/^To restart it: npx rollcall node start --name node-2 /m)
-  await shown(/^1 of 3 nodes not responding$/m)
+  await shown(/^1 of 2 nodes not responding$/m)
   child.kill('SIGTERM')
   assert.equal(await ended, 1)
   assert.doesNotMatch(seen.text, /^inventory .*stopped/m, 'the table leaves out the instances of the first start')
-})
-
-test('--agents starts numbered agents, and the next start lists none of them, even if they were killed', async () => {
-  const port = await freePortRange(6)
-  const numbered = startCluster(port, '--nodes', '1', '--agents', '2', '--instances', '0', '--fresh')
-  await numbered.shown(/^all 2 servers are registered on the node$/m)
-  await lists(port, ['agent-1 healthy 1', 'agent-2 healthy 1'])
-  process.kill(Number(/^agent-2 +\(pid (\d+)\)/m.exec(numbered.seen.text)?.[1]), 'SIGKILL')
-  await numbered.shown(/^agent-2 ended unexpectedly/m)
-  numbered.child.kill('SIGINT')
-  await numbered.ended
-  const shop = startCluster(port, '--nodes', '1')
-  await lists(port, SHOP)
-  shop.child.kill('SIGINT')
-  assert.equal(await shop.ended, 0)
-  const again = startCluster(port, '--nodes', '1', '--agents', '1', '--instances', '0')
-  await lists(port, ['agent-1 healthy 1', ...SHOP.map((line) => line.replace(/healthy \d/, 'stopped 0'))])
-  again.child.kill('SIGINT')
-  assert.equal(await again.ended, 0)
 })
 
 test('Ctrl-C at a terminal is a clean stop also while the teams are created', async () => {
@@ -208,21 +208,14 @@ test('Ctrl-C at a terminal is a clean stop also while the teams are created', as
   assert.deepEqual([code, stderr], [0, ''])
 })
 
-test('a cluster that has only instances says when they are listed', async () => {
+test('a cluster of only instances says when they are listed, the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {
   const port = await freePortRange(6)
   const only = startCluster(port, '--nodes', '1', '--agents', '0', '--instances', '2', '--fresh')
-  await only.shown(/^all 2 servers are registered on the node$/m)
-  only.child.kill('SIGINT')
-  assert.equal(await only.ended, 0)
-})
-
-test('the error lists busy ports and options for a second cluster, and --fresh removes only the data of earlier runs', async () => {
-  const port = await freePortRange(6)
-  const only = startCluster(port, '--nodes', '1', '--agents', '0', '--fresh')
   writeFileSync(join(data, 'mine.txt'), 'kept')
   mkdirSync(join(data, 'logs'), { recursive: true })
   writeFileSync(join(data, 'logs/mine.log'), 'kept')
   mkdirSync(join(data, 'node-9'), { recursive: true })
+  await only.shown(/^all 2 servers are registered on the node$/m)
   await only.shown(/^all nodes have converged$/m)
   const other = startCluster(port, '--nodes', '1')
   assert.equal(await other.ended, 1)

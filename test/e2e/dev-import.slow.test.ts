@@ -9,7 +9,7 @@ import { BY_HAND, editor, httpByHand, plainClient } from '../../packages/calls/t
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { LARGE } from '../providers/large.ts'
 import { KNOWN, Provider } from '../providers/provider.ts'
-import { freePort, freePortRange } from './support/free-port.ts'
+import { freePort } from './support/free-port.ts'
 import { until } from './support/wait.ts'
 
 const write = (desk, path, content) => {
@@ -193,36 +193,27 @@ test('two servers of one name keep their addresses, and one that two editors hav
       })
   }))
 
-test('a server of Roo Code starts in the project, and not in the hidden folder', () =>
+test('the copies of the files of Roo Code and Codex', (t) =>
   atBuiltDesk(async (desk) => {
     mkdirSync(desk.path('shop/tools'), { recursive: true })
     copyFileSync(BY_HAND.args[0], desk.path('shop/tools/notes.mjs'))
     write(desk, 'shop/.roo/mcp.copy.json', { mcpServers: { notes: { command: 'node', args: ['tools/notes.mjs'] } } })
-    await trying(desk, 'shop/.roo/mcp.copy.json', async ({ dev, answers }) => {
-      await answers('notes:about')
-      assert.equal(entryIn(dev, 'notes').type, 'streamable-http')
-    })
-  }))
-
-test('Codex gets its entries in TOML, and a copy of its file counts as one', () =>
-  atBuiltDesk(async (desk) => {
-    const server = `[mcp_servers.notes]\ncommand = ${JSON.stringify(BY_HAND.command)}\nargs = ${JSON.stringify(BY_HAND.args)}`
+    const server = `[mcp_servers.tasks]\ncommand = ${JSON.stringify(BY_HAND.command)}\nargs = ${JSON.stringify(BY_HAND.args)}`
     write(desk, '.codex/config.copy.toml', server)
-    await trying(desk, '.codex/config.copy.toml', async ({ dev, url, token }) => {
-      assert.doesNotMatch(dev.stdout, /import a copy/)
-      const { mcp_servers: entries } = parseToml(dev.stdout.match(/^(?:\[mcp_servers.*|\w+ = .*)$/gm).join('\n'))
-      assert.equal(entries.notes.url, `${url}/mcp/dev/notes`)
-      assert.equal(entries.rollcall.http_headers.Authorization, `Bearer ${token}`)
-    })
-  }))
+    await trying(desk, ['shop/.roo/mcp.copy.json', '.codex/config.copy.toml'], async ({ dev, url, token, answers }) => {
+      await t.test('a server of Roo Code starts in the project, and not in the hidden folder', async () => {
+        await answers('notes:about')
+        assert.equal(entryIn(dev, 'notes').type, 'streamable-http')
+      })
 
-test('the cluster converges when it starts with fewer nodes than before', () =>
-  atBuiltDesk(async (desk) => {
-    const ports = ['--http-port', `${await freePortRange(2)}`, '--mesh-port', `${await freePortRange(2)}`]
-    for (const nodes of ['2', '1', '2'])
-      await running(desk, ['--agents', '0', '--nodes', nodes, ...ports], (dev) =>
-        dev.printed(/all nodes have converged/, 60_000),
-      )
+      await t.test('Codex gets its entries in TOML, and a copy of its file counts as one', async () => {
+        await dev.printed(/\[mcp_servers\.rollcall\]/)
+        assert.doesNotMatch(dev.stdout, /import a copy/)
+        const { mcp_servers: entries } = parseToml(dev.stdout.match(/^(?:\[mcp_servers.*|\w+ = .*)$/gm).join('\n'))
+        assert.equal(entries.tasks.url, `${url}/mcp/dev/tasks`)
+        assert.equal(entries.rollcall.http_headers.Authorization, `Bearer ${token}`)
+      })
+    })
   }))
 
 test('the client of an entry, a server that refuses only calls, and the options of a bridge all count', (t) =>
