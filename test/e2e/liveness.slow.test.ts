@@ -42,8 +42,8 @@ before(async () => {
   ;[a, b, c] = [cluster.node(0), cluster.node(1), cluster.node(2)]
   urls = cluster.nodes.map((node) => node.url)
   witness = new Witness(cluster.nodes)
-  const agents = await registered('roamer', 3)
-  roamers = agents.map((agent, at) => new RoamingAgent(agent, [...urls.slice(at), ...urls.slice(0, at)], 2 ** at))
+  const agents = await registered('roamer', 2)
+  roamers = agents.map((agent, at) => new RoamingAgent(agent, [...urls.slice(at), ...urls.slice(0, at)], 2 * 2 ** at))
 })
 
 afterEach(async () => {
@@ -97,17 +97,19 @@ const startAgents = async (
   return { pinned, faithful }
 }
 
-for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-  test(`L4: no beating agent becomes inactive on any node when a node restarts after ${signal}`, async () => {
-    const { pinned, faithful } = await startAgents(`restart-${signal}`, a)
-    const all = [...pinned, ...faithful]
-    await a.kill(signal)
-    await a.start()
-    await Promise.all([a.ready(), moreBeats(all, 3)])
-    await activeEverywhere(agentsOf(all))
-    witness.neverInactive(idsOf(agentsOf(all)))
-  })
-}
+/** Starts an agent that moves on after each beat, a dozen times a second. That keeps all nodes busy, so only some tests have one. */
+const startRestless = async (name: string): Promise<readonly RoamingAgent[]> =>
+  startAll((await registered(name, 1)).map((agent) => new RoamingAgent(agent, urls, 1)))
+
+test('L4: no beating agent becomes inactive on any node when a node restarts after SIGKILL', async () => {
+  const { pinned, faithful } = await startAgents('restart', a)
+  const all = [...pinned, ...faithful, ...(await startRestless('restless-at-restart'))]
+  await a.kill('SIGKILL')
+  await a.start()
+  await Promise.all([a.ready(), moreBeats(all, 3)])
+  await activeEverywhere(agentsOf(all))
+  witness.neverInactive(idsOf(agentsOf(all)))
+})
 
 test('Mass false death, L5: no agent becomes inactive when a node is suspended for less than the threshold', async () => {
   const { pinned, faithful } = await startAgents('suspended', b)
@@ -205,7 +207,7 @@ test('L8b, L8c: two Zynd processes with the same key keep running and are report
   witness.neverInactive([agent.id])
 })
 
-test('L3: a node that shuts down lists other nodes to its sessions and closes them with 1001, and no agent becomes inactive', async () => {
+test('L3, L4: a node that shuts down lists other nodes to its sessions and closes them with 1001, and no agent becomes inactive while it restarts', async () => {
   const { pinned, faithful } = await startAgents('moving', c)
   const [agent] = await registered('told', 1)
   assert.ok(agent)
@@ -224,7 +226,7 @@ test('L3: a node that shuts down lists other nodes to its sessions and closes th
   await elsewhere.socket.close()
   await c.start()
   const all = [...pinned, ...faithful]
-  await moreBeats(all, 1)
+  await Promise.all([c.ready(), moreBeats(all, 3)])
   await activeEverywhere(agentsOf(all))
   witness.neverInactive(idsOf(agentsOf(all)))
 })
@@ -233,10 +235,12 @@ const listing = ({ nodes }: Readonly<Record<string, unknown>>): readonly unknown
   Array.isArray(nodes) ? nodes : []
 
 test('The registrar dies, L3: entities that change nodes continuously never become inactive on any node', async (t) => {
-  await moreBeats(roamers, 3)
-  t.diagnostic(`moves: ${roamers.map(({ moves }) => moves).join(', ')}`)
-  await activeEverywhere(agentsOf(roamers))
-  witness.neverInactive(idsOf(agentsOf(roamers)))
+  const restless = await startRestless('restless')
+  await Promise.all([moreBeats(roamers, 3), moreBeats(restless, 30)])
+  const all = [...restless, ...roamers]
+  t.diagnostic(`moves: ${all.map(({ moves }) => moves).join(', ')}`)
+  await activeEverywhere(agentsOf(all))
+  witness.neverInactive(idsOf(agentsOf(all)))
 })
 
 test('The registrar dies, L4: silent entities of a killed node leave the search results once, when their leases end', async (t) => {
