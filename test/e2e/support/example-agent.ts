@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { readKeyFile } from '@rollcall/identity/node'
 import { entityIdOf } from '@rollcall/protocol'
 import { stageProgram } from '../../../scripts/pack/program.ts'
@@ -18,7 +18,11 @@ export const installPackage = async (folder: string): Promise<void> => {
   await mkdir(target, { recursive: true })
   // Otherwise the name would mean the checkout itself.
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }\n')
-  await stageProgram(target)
+  const bundled = process.env.ROLLCALL_TEST_PROGRAM
+  if (bundled === undefined) return stageProgram(target)
+  // The test run has built the same package.
+  const filter = (path: string): boolean => !['node_modules', '.cache'].includes(basename(path))
+  await cp(dirname(dirname(bundled)), target, { recursive: true, filter })
 }
 
 /** Copies files of docs/examples to `folder`, with the addresses of this cluster and a free port for the agent. */
