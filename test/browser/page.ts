@@ -2,11 +2,16 @@
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
+import { after, type TestContext } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { type Browser, chromium, type Page } from 'playwright-core'
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
 
-const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium'
+/** The same engine without the browser's own windows, which cost twice as much processor time as a test's pages. */
+const HEADLESS_SHELL = '/usr/bin/chromium-headless-shell'
+export const CHROMIUM = process.env.CHROMIUM ?? (existsSync(HEADLESS_SHELL) ? HEADLESS_SHELL : '/usr/bin/chromium')
+/** Without these options, Chromium draws on an emulated graphics card. */
+const NO_GPU = ['--disable-gpu', '--disable-software-rasterizer']
 const CLIENT = fileURLToPath(new URL('../../packages/client/src/index.ts', import.meta.url))
 const HTML = `<!doctype html><title>rollcall client</title><script type="module">
 import * as client from '/client.js'
@@ -16,11 +21,23 @@ globalThis.rollcall = client
 /** Reason for which no browser can be started; undefined if one can. */
 export const browserMissing: string | undefined = existsSync(CHROMIUM)
   ? undefined
-  : `${CHROMIUM} not found; install chromium or set CHROMIUM`
+  : `${CHROMIUM} not found; install chromium-headless-shell or set CHROMIUM`
 
 /** Starts Chromium without its sandbox, which does not work for root in containers and CI. */
 export const launchBrowser = (args: readonly string[] = []): Promise<Browser> =>
-  chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox', ...args] })
+  chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox', ...NO_GPU, ...args] })
+
+/** Starts one browser for the tests of a file. Returns a function that opens a page with its own storage, until its test ends. */
+export const sharedBrowser = (): ((t: TestContext, options?: BrowserContextOptions) => Promise<Page>) => {
+  let launched: Promise<Browser> | undefined
+  after(async () => (await launched)?.close())
+  return async (t, options) => {
+    launched ??= launchBrowser()
+    const page = await (await launched).newPage(options)
+    t.after(() => page.close())
+    return page
+  }
+}
 
 export const headline = (page: Page, text: string | RegExp): Promise<void> =>
   page.locator('h1').filter({ hasText: text }).waitFor()

@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, before, test } from 'node:test'
-import { type Browser, chromium } from 'playwright-core'
+import type { Browser } from 'playwright-core'
 import { Cluster } from '../e2e/support/node-process.ts'
-import { browserMissing } from './page.ts'
+import { browserMissing, launchBrowser } from './page.ts'
 
 const skip = browserMissing ?? false
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
@@ -17,8 +17,7 @@ let browser: Browser
 before(async () => {
   if (skip !== false) return
   cluster = await Cluster.start(1)
-  const executablePath = process.env.CHROMIUM ?? '/usr/bin/chromium'
-  browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] })
+  browser = await launchBrowser()
 })
 
 after(async () => {

@@ -4,9 +4,10 @@ import { test } from 'node:test'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
-import { browserMissing, faultsOf, headline, launchBrowser } from './page.ts'
+import { browserMissing, faultsOf, headline, sharedBrowser } from './page.ts'
 
 const { cluster, b, payments, support, server, byHand, watch, listed } = await company([])
+const newPage = sharedBrowser()
 
 test('a developer finds a tool, copies an entry, and sees why a service is not callable', {
   skip: browserMissing,
@@ -19,9 +20,7 @@ test('a developer finds a tool, copies an entry, and sees why a service is not c
   await Promise.all([listed('ledger'), listed('tickets')])
   tickets.refusal = [401]
   await eventually('the refusal', async () => /not callable/.test((await cluster.command('ls')).stdout))
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
-  const page = await browser.newPage({ bypassCSP: true })
+  const page = await newPage(t, { bypassCSP: true })
   await page.goto(`${b.url}/login`)
   await page.getByLabel(/token/i).fill(support)
   await page.keyboard.press('Enter')
@@ -66,9 +65,7 @@ test('the catalog says what a service is for and whether I can use it, and leads
   await eventually('the key of the team', async () => (await owner.begin('keyed', { key: 'of-olga' })).state)
   for (const name of ['books', 'salaries', 'keyed'])
     await eventually(name, async () => (await owner.ask('GET', `/v1/tools/definition?id=${name}:get_balance`)).callable)
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
-  const page = await browser.newPage({ bypassCSP: true })
+  const page = await newPage(t, { bypassCSP: true })
   const row = (name) => page.getByRole('row', { name })
   await page.goto(`${b.url}/services`)
   await row(/^books/)
@@ -110,11 +107,9 @@ test('the catalog says what a service is for and whether I can use it, and leads
 })
 
 test('each link to the login leads back to its page', { skip: browserMissing }, async (t) => {
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
   await watch([{ name: 'parcels', url: (await server()).url, callable: true }])
   await listed('parcels')
-  const page = await browser.newPage()
+  const page = await newPage(t)
   const logIn = async (): Promise<void> => {
     await page.getByLabel('Token', { exact: true }).fill(support)
     await page.keyboard.press('Enter')

@@ -1,21 +1,75 @@
-/** Calls tools from the page of a service, in Chromium. */
+/** Ticks tools in Chromium to get an address for them, and calls tools from the page of a service. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startAgent } from '../../packages/calls/test/nodes/support/agent.ts'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { startLedger, toolOf } from '../../packages/calls/test/nodes/support/ledger.ts'
-import { browserMissing, faultsOf, launchBrowser } from './page.ts'
+import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
+import { browserMissing, faultsOf, headline, sharedBrowser } from './page.ts'
 
-const { b, support, server, byHand, watch, listed } = await company([])
+const { b, support, server, byHand, watch, listed, callable, atEnd } = await company([])
+const newPage = sharedBrowser()
+
+test('ticks last through searches, pages and a reload, and their address lists exactly those tools', {
+  skip: browserMissing,
+}, async (t) => {
+  const [ledger, desk] = [await startLedger(), await startLedger()]
+  for (const { close } of [ledger, desk]) atEnd(close)
+  desk.tools = ['find ticket #', 'close_ticket', 'purge', 'get_*'].map((name) => toolOf(name, 'Works on tickets.'))
+  await watch([
+    { name: 'ledger', url: ledger.url, callable: true },
+    { name: 'desk', url: desk.url, callable: ['find ticket #', 'close_ticket', 'get_*'] },
+  ])
+  await Promise.all(['ledger:get_balance', 'desk:close_ticket'].map((id) => callable(id)))
+  const page = await newPage(t, { bypassCSP: true })
+  const tick = (item) => page.getByRole('checkbox', { name: `Choose payments/${item}`, exact: true })
+  const chosen = page.getByRole('region', { name: 'Your chosen tools' })
+
+  await page.goto(`${b.url}/services/desk`)
+  await page.getByLabel('Token with the scope call').waitFor()
+  assert.equal(await page.getByRole('checkbox').count(), 0)
+  await page.getByLabel('Token with the scope call').fill(support)
+  await page.keyboard.press('Enter')
+  await tick('desk:find ticket #').check()
+  // One tool is not offered, and the name of another would be a pattern.
+  assert.equal(await page.getByRole('checkbox').count(), 2)
+  await chosen.waitFor()
+  assert.deepEqual(await faultsOf(page), [])
+
+  await page.getByRole('link', { name: 'Tools', exact: true }).click()
+  for (const [words, item] of [
+    ['balance', 'ledger:get_balance'],
+    ['delete', 'ledger:delete_account'],
+  ]) {
+    await page.getByLabel('Find a tool').fill(words)
+    await headline(page, words)
+    await tick(item).check()
+  }
+  await page.reload()
+  assert.equal(await tick('ledger:delete_account').isChecked(), true)
+  await chosen.getByRole('button', { name: 'Remove payments/ledger:delete_account' }).click()
+  await chosen.getByText('2 tools').waitFor()
+  assert.equal(await tick('ledger:delete_account').isChecked(), false)
+  assert.deepEqual(await faultsOf(page), [])
+
+  const [url, command, entry] = await chosen.locator('.copy code').allTextContents()
+  assert.match(command, / --tools 'payments\/desk:find ticket #,payments\/ledger:get_balance' --write /)
+  assert.equal(JSON.parse(entry).mcpServers.rollcall.url, url)
+  const { client } = await editor(url, support)
+  t.after(() => client.close())
+  const names = (await client.listTools()).tools.map(({ name }) => name)
+  assert.match(names.join(), /^payments_desk_find_ticket_-\w{8},payments_ledger_get_balance$/)
+
+  await chosen.getByRole('button', { name: 'Clear' }).click()
+  await page.getByRole('region', { name: 'All tools in your editor' }).waitFor()
+})
 
 test('the dashboard calls a tool, and shows its result as text or as an image', { skip: browserMissing }, async (t) => {
-  const ledger = await server()
-  await watch([{ name: 'ledger', url: ledger.url, callable: ['echo', 'picture', 'wait'] }])
-  await listed('ledger')
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
-  const page = await browser.newPage()
-  await page.goto(`${b.url}/services/ledger`)
+  const workshop = await server()
+  await watch([{ name: 'workshop', url: workshop.url, callable: ['echo', 'picture', 'wait'] }])
+  await listed('workshop')
+  const page = await newPage(t)
+  await page.goto(`${b.url}/services/workshop`)
   await page.getByLabel('Token with the scope call').fill(support)
   await page.keyboard.press('Enter')
   const [values, tools] = [page.getByLabel('Arguments in JSON'), page.getByLabel('Tool', { exact: true })]
@@ -37,17 +91,15 @@ test('the dashboard calls a tool, and shows its result as text or as an image', 
   await tools.selectOption('wait')
   await call()
   await page.getByRole('button', { name: 'Call it' }).click()
-  await eventually('the call', () => ledger.waiting.size === 1)
+  await eventually('the call', () => workshop.waiting.size === 1)
   await page.getByRole('button', { name: 'Cancel' }).click()
-  await eventually('the cancellation', () => ledger.canceled.length === 1)
+  await eventually('the cancellation', () => workshop.canceled.length === 1)
 })
 
 test('the dashboard keeps all digits of an argument and of a result', { skip: browserMissing }, async (t) => {
   await watch([{ name: 'parcels', url: (await byHand()).url, callable: ['mirror'] }])
   await listed('parcels')
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
-  const page = await browser.newPage()
+  const page = await newPage(t)
   await page.goto(`${b.url}/services/parcels`)
   await page.getByLabel('Token with the scope call').fill(support)
   await page.keyboard.press('Enter')
@@ -76,9 +128,7 @@ test('the form lists inner fields, drafts a call, and shows both the text and th
   shop.answer = () => ({ content: [{ type: 'text', text: 'Ordered.' }], structuredContent: { number: 12 } })
   await watch([{ name: 'shop', url: shop.url, callable: true }])
   await listed('shop')
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
-  const page = await browser.newPage()
+  const page = await newPage(t)
   await page.goto(`${b.url}/services/shop`)
   await page.getByLabel('Token with the scope call').fill(support)
   await page.keyboard.press('Enter')
@@ -102,9 +152,7 @@ test('the dashboard gives an agent a task, answers its question after a reload, 
   t.after(agent.close)
   await watch([{ name: 'translator', url: agent.url, callable: true }])
   await listed('translator')
-  const browser = await launchBrowser()
-  t.after(() => browser.close())
-  const page = await browser.newPage()
+  const page = await newPage(t)
   await page.goto(`${b.url}/services/translator`)
   await page.getByLabel('Token with the scope call').fill(support)
   await page.keyboard.press('Enter')
