@@ -14,6 +14,7 @@ import { startMappingProxy } from '../e2e/support/mapping-proxy.ts'
 import { runPython, startPython, withoutPython } from '../e2e/support/python-sources.ts'
 import { selfSigned } from '../e2e/support/self-signed.ts'
 import { stretched } from '../e2e/support/wait.ts'
+import { forkingPython } from './support/forking-python.ts'
 
 const SETTINGS = ['access.read=token']
 const { cluster, a, b, mint, payments, support, watch, callable, atEnd } = await company(SETTINGS)
@@ -44,10 +45,21 @@ const asSync = (body) =>
     .replaceAll('anext(', 'next(')
     .replaceAll('AsyncClient', 'Client')
 
-/** Starts a program. Its `lines` resolves with what it has printed, if it ends without an error or a warning. */
-const start = (t, program, { nodes = [b], token = support, ...variables } = {}) => {
-  const NODES = nodes.map(({ url }) => url).join()
-  const env = { NODES, TOKEN: token, PYTHONUNBUFFERED: '1', PYTHONWARNINGS: 'default', ...variables }
+const variablesOf = ({ nodes = [b], token = support, ...variables } = {}) => ({
+  NODES: nodes.map(({ url }) => url).join(),
+  TOKEN: token,
+  ...variables,
+})
+
+/** Returns what a program has printed, if it has ended without an error or a warning. */
+const linesOf = ({ code, stdout, stderr }) => {
+  assert.deepEqual([code, stderr], [0, ''], `${stdout}${stderr}`)
+  return stdout.trimEnd().split('\n')
+}
+
+/** Starts a program in a new interpreter. */
+const start = (t, program, options?) => {
+  const env = { PYTHONUNBUFFERED: '1', PYTHONWARNINGS: 'default', ...variablesOf(options) }
   const running = new Running(startPython(HELPERS + program, env))
   t.after(() => running.kill('SIGKILL'))
   return {
@@ -55,11 +67,7 @@ const start = (t, program, { nodes = [b], token = support, ...variables } = {}) 
     /** Ends one `input()`. */
     goOn: () => running.child.stdin.write('\n'),
     interrupt: () => running.kill('SIGINT'),
-    lines: async () => {
-      const { code, stdout, stderr } = await running.ended
-      assert.deepEqual([code, stderr], [0, ''], `${stdout}${stderr}`)
-      return stdout.trimEnd().split('\n')
-    },
+    lines: async () => linesOf(await running.ended),
   }
 }
 
@@ -101,6 +109,12 @@ const said = (text, more) => ({ result: { content: [{ type: 'text', text }], ...
 const stateOf = (type, state, text = '') => ({ type, state, task: 'task_1_seal', ...said(text) })
 const BEGUN = said('call again', { _meta: { 'rollcall/task': { task: 'task_1_seal', state: 'working' } } })
 
+// Programs write no bytecode, so each would spend half of its time on compiling the libraries.
+if (!withoutPython)
+  await runPython('import compileall, sysconfig\ncompileall.compile_dir(sysconfig.get_path("purelib"), quiet=2)')
+const python = withoutPython ? undefined : await forkingPython()
+atEnd(() => python?.stop())
+
 const ledger = await offer('ledger', await startLedger(), 'get_balance')
 const author = await offer('author', await startAuthor(pen.next, 6), 'report')
 const translator = await offer('translator', await startAgent(), 'proofread')
@@ -108,7 +122,7 @@ const translator = await offer('translator', await startAgent(), 'proofread')
 for (const [kind, written] of Object.entries({ sync: asSync, async: asAsync }))
   describe(`the ${kind} client for Python`, { skip: withoutPython }, () => {
     const begin = (t, body, options) => start(t, written(body), options)
-    const run = (t, body, options) => begin(t, body, options).lines()
+    const run = async (body, options?) => linesOf(await python.run(HELPERS + written(body), variablesOf(options)))
 
     test('finds a tool and calls it, with all digits, and an error of the tool is an error', async (t) => {
       const answers = [said('{"cents":12}'), said('12 cents', { structuredContent: { cents: 12 } })]
@@ -127,7 +141,7 @@ except ToolError as error:
 with failure(): await rc.call("ledger:nothing")
 for arguments in ("[1]", {"id": {7}}, {"id": float("nan")}):
     with failure(): await rc.call(tool.id, arguments)`
-      assert.deepEqual(await run(t, program), [
+      assert.deepEqual(await run(program), [
         'payments/ledger:get_balance True get_balance',
         `{"cents":12} {'cents': 12} False`,
         `12 cents {'cents': 12} False`,
@@ -144,14 +158,14 @@ for arguments in ("[1]", {"id": {7}}, {"id": float("nan")}):
         if (fail === undefined) await once(first.server.close(), 'close')
         const before = ledger.ran.length
         const program = '\nwith failure(): print((await rc.call("ledger:get_balance")).text)'
-        const [line] = await run(t, program, { nodes: [first, b] })
+        const [line] = await run(program, { nodes: [first, b] })
         assert.deepEqual([line.split(' ').at(-1), ledger.ran.length - before], mayMove ? ['done', 1] : ['maybe', 0])
       })
 
     test('R10: a call has not run if no node takes the connection', async (t) => {
       const gone = await fakeNode(t, [])
       await once(gone.server.close(), 'close')
-      assert.deepEqual(await run(t, '\nwith failure(): await rc.call("a:b")', { nodes: [gone] }), ['unreachable no'])
+      assert.deepEqual(await run('\nwith failure(): await rc.call("a:b")', { nodes: [gone] }), ['unreachable no'])
     })
 
     test('R10: an error of on_progress is not taken for one of the node', async (t) => {
@@ -162,7 +176,7 @@ async def on_progress(progress):
     raise RollcallError("unreachable", "of another call", ran="no")
 with failure(): await rc.call("ledger:get_balance", on_progress=on_progress)`
       const before = ledger.ran.length
-      const lines = await run(t, program, { nodes: [node, b] })
+      const lines = await run(program, { nodes: [node, b] })
       assert.deepEqual(lines, ["Progress(progress=1, total=2, message='half')", 'unreachable no'])
       assert.equal(ledger.ran.length, before)
     })
@@ -199,27 +213,27 @@ print(event.type, task.state, made == event.text == (await task.result()).text)`
       assert.deepEqual([author.runsOf(title).length, author.canceled.includes(author.ran.at(-1).taskId)], [2, false])
     })
 
-    test('R14b: a second process resumes a task, and an answer that it repeats is not sent', async (t) => {
+    test('R14b: a second process resumes a task, and an answer that it repeats is not sent', async () => {
       const title = `resumed-${kind}`
       const first = `
 task = await rc.start_task("payments/author", "${title}")
 async for event in task.events():
     break
 print(task.id)`
-      const [ID] = await run(t, first)
+      const [ID] = await run(first)
       pen.allow(title, 4)
       const second = `
 task = rc.task("payments/author", os.environ["ID"])
 print("".join([event.text async for event in task.events() if event.type == "chunk"]), task.state)
 stale = rc.task(task.target, task.id)
 print(await task.answer("2027"), (await task.result()).text, await stale.answer("2028"))`
-      assert.deepEqual(await run(t, second, { ID, nodes: [a] }), [
+      assert.deepEqual(await run(second, { ID, nodes: [a] }), [
         `${title} a1 a2  input_required`,
         `True ${title} a1 a2 2027 b1 b2  False`,
       ])
     })
 
-    test('R14: only its caller can follow, answer or cancel a task', async (t) => {
+    test('R14: only its caller can follow, answer or cancel a task', async () => {
       const program = `
 task = await rc.start_task("payments/author", "sealed-${kind}")
 async with AsyncClient(NODES, token=os.environ["OTHER"]) as stranger:
@@ -232,7 +246,7 @@ async for event in task.events():
 print(event.type, event.state)
 with failure(): await task.result()`
       const before = author.canceled.length
-      assert.deepEqual(await run(t, program, { OTHER: await mint.support(`--note other-${kind}`) }), [
+      assert.deepEqual(await run(program, { OTHER: await mint.support(`--note other-${kind}`) }), [
         ...['task_lost maybe', 'task_lost no', 'task_lost no'],
         ...['canceled', 'end canceled', 'tool_error maybe'],
       ])
@@ -294,7 +308,7 @@ print((await rc.call("a:b", on_progress=lambda one: print(one.message))).text)
 print((await rc.call("a:b")).text)
 with failure(): await rc.call("a:b")
 with contextlib.suppress(Leaving): await rc.call("a:b", on_progress=leave)`
-      assert.deepEqual(await run(t, program, { nodes: [node] }), ['reading', 'first', 'second', 'task_lost maybe'])
+      assert.deepEqual(await run(program, { nodes: [node] }), ['reading', 'first', 'second', 'task_lost maybe'])
       assert.equal(node.asked.at(-1).url, '/v1/tasks/cancel')
     })
 
@@ -304,7 +318,7 @@ with contextlib.suppress(Leaving): await rc.call("a:b", on_progress=leave)`
 print(await rc.task("a", "task_1_seal_q1").answer("yes"))
 for id in ("task_1_seal", "task_1_seal_end"):
     with failure(): await rc.task("a", id).answer("yes")`
-      assert.deepEqual(await run(t, program, { nodes: [node] }), ['True', ...Array(2).fill('call_interrupted maybe')])
+      assert.deepEqual(await run(program, { nodes: [node] }), ['True', ...Array(2).fill('call_interrupted maybe')])
       assert.equal(node.asked.length, 4)
     })
 
@@ -316,7 +330,7 @@ for id in ("task_1_seal", "task_1_seal_end"):
 print(*[event.type async for event in rc.task("a", "task_1_seal").events()])
 async with AsyncClient(NODES.split(",")[1], task_patience=0.01) as hasty:
     with failure(): await hasty.task("a", "task_1_seal").result()`
-      assert.deepEqual(await run(t, program, { nodes: [first, second] }), ['chunk reset end', 'unreachable maybe'])
+      assert.deepEqual(await run(program, { nodes: [first, second] }), ['chunk reset end', 'unreachable maybe'])
       assert.match(second.asked[0].url, /&after=c1$/)
     })
 
@@ -356,11 +370,7 @@ async def token():
 async with AsyncClient(NODES, token=token) as rotating:
     for _ in range(4):
         with failure(): print((await rotating.call("a:b")).text)`
-      assert.deepEqual(await run(t, program, { nodes: [node] }), [
-        'done',
-        'done',
-        ...Array(2).fill('unauthenticated no'),
-      ])
+      assert.deepEqual(await run(program, { nodes: [node] }), ['done', 'done', ...Array(2).fill('unauthenticated no')])
       const tokens = node.asked.map(({ headers }) => headers.authorization)
       assert.deepEqual(tokens, ['Bearer rcc_one', 'Bearer two'])
       assert.equal(node.asked[0].port, node.asked[1].port)
@@ -376,9 +386,9 @@ async with AsyncClient(NODES, token=token) as rotating:
       const program = '\nwith failure(): print((await rc.call("a:b")).text)'
       const options = { nodes: [{ url: `https://${address}` }], HTTPS_PROXY: proxy.address }
       const trusting = { ...options, SSL_CERT_FILE: certificate.certFile }
-      assert.deepEqual(await run(t, program, options), ['unreachable no'])
-      assert.deepEqual([await run(t, program, trusting), proxy.asked], [['done'], []])
-      const lines = await run(t, program, { ...trusting, NO_PROXY: '<-loopback>' })
+      assert.deepEqual(await run(program, options), ['unreachable no'])
+      assert.deepEqual([await run(program, trusting), proxy.asked], [['done'], []])
+      const lines = await run(program, { ...trusting, NO_PROXY: '<-loopback>' })
       assert.deepEqual([lines, proxy.asked], [['done'], [`CONNECT ${address}`]])
     })
   })
