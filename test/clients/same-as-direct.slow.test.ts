@@ -1,18 +1,21 @@
 /** The official clients run one script against public servers: directly, at the own address of each service, through `rollcall mcp`, and with `call_tool`. */
 import assert from 'node:assert/strict'
-import { execFile, execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { promisify } from 'node:util'
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { bridgeProgram } from '../../packages/calls/test/nodes/support/bridged.ts'
 import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
 import { repoRoot } from '../../scripts/repo.ts'
+import { CHROMIUM } from '../browser/page.ts'
+import { killWithThisProcess } from '../e2e/support/node-process.ts'
+import { within } from '../e2e/support/wait.ts'
 import { pypiProgram } from '../pypi/install.ts'
 import { npmPackage } from './support/npm-package.ts'
 
@@ -89,14 +92,7 @@ const SERVERS = {
     expected: /Untracked/,
   },
   playwright: {
-    words: [
-      playwright,
-      '--headless',
-      '--isolated',
-      '--no-sandbox',
-      '--executable-path',
-      process.env.CHROMIUM ?? '/usr/bin/chromium',
-    ],
+    words: [playwright, '--headless', '--isolated', '--no-sandbox', '--executable-path', CHROMIUM],
     script: [
       call('browser_navigate', { url: `http://127.0.0.1:${site.address().port}/` }),
       call('browser_evaluate', { function: '() => document.title' }),
@@ -109,7 +105,7 @@ const SERVERS = {
 const programOf = (words) => ({
   command: 'bash',
   args: ['-c', 'exec "$@" < <(tee "$0/$$")', heard, ...words],
-  env: { MEMORY_FILE_PATH: graph, PATH: process.env.PATH },
+  env: { MEMORY_FILE_PATH: graph, PATH: process.env.PATH, NODE_COMPILE_CACHE: join(cluster.folder, 'compiled') },
   cwd: cluster.folder,
 })
 
@@ -178,16 +174,31 @@ async def main(way, script, token, roots, sample):
             request = types.ClientRequest.model_validate({"method": method, "params": params})
             try: see(await session.send_request(request, types.Result, progress_callback=on_progress))
             except McpError as error: see(error.error)
-    print(json.dumps(seen, separators=(",", ":")))
+    print(json.dumps(seen, separators=(",", ":")), flush=True)
 
-asyncio.run(main(*json.loads(sys.argv[1])))`
+for line in sys.stdin: asyncio.run(main(*json.loads(line)))`
 
-const withPython = async (way, script) =>
-  (
-    await promisify(execFile)(python, ['-c', PYTHON, JSON.stringify([way, script, support, ROOTS, SAMPLE])], {
-      timeout: 180_000,
-    })
-  ).stdout
+const startPythonClient = () => {
+  const child = spawn(python, ['-c', PYTHON], { stdio: ['pipe', 'pipe', 'inherit'] })
+  killWithThisProcess(child)
+  atEnd(() => child.kill('SIGKILL'))
+  return { child, answers: createInterface({ input: child.stdout })[Symbol.asyncIterator]() }
+}
+/** One process runs all scripts, because importing the SDK takes longer than a script. One that has failed is replaced. */
+let pythonClient: ReturnType<typeof startPythonClient> | undefined
+
+const withPython = async (way, script) => {
+  pythonClient ??= startPythonClient()
+  const { child, answers } = pythonClient
+  child.stdin.write(`${JSON.stringify([way, script, support, ROOTS, SAMPLE])}\n`)
+  try {
+    return (await within(180_000, 'the script', answers.next())).value ?? assert.fail('the client for Python has ended')
+  } catch (error) {
+    child.kill('SIGKILL')
+    pythonClient = undefined
+    throw error
+  }
+}
 
 /** Returns what the server of the script has read. Ids and the order of answers depend on timing, as does the wait for roots. */
 const takeHeard = () => {
@@ -220,9 +231,16 @@ if (!skip) {
   await eventually('the tunnel', async () => (await plainOf('git').send(undefined, {}, 'DELETE')).status === 405)
 }
 
-for (const [language, run] of Object.entries({ TypeScript: withTypeScript, Python: withPython }))
-  for (const [name, { words, script, expected }] of Object.entries(SERVERS))
+/** `everything` and `filesystem` use all that a client can do. The others add only habits of servers, which one client shows. */
+const CLIENTS = [
+  { language: 'TypeScript', run: withTypeScript, names: Object.keys(SERVERS) },
+  { language: 'Python', run: withPython, names: ['everything', 'filesystem'] },
+]
+
+for (const { language, run, names } of CLIENTS)
+  for (const name of names)
     test(`${name} and the client for ${language} see the same through rollcall as directly`, { skip }, async () => {
+      const { words, script, expected } = SERVERS[name]
       const seen = []
       const bridge = bridgeProgram([`payments/${name}`, '--registry', b.url], { ROLLCALL_TOKEN: support })
       for (const way of [programOf(words), { url: `${b.url}/mcp/payments/${name}` }, bridge]) {
