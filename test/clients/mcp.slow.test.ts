@@ -1,6 +1,6 @@
 /** MCP clients of both protocol generations find agents through a node. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { moreBeats, SingleNodeAgent } from '../e2e/support/beating.ts'
 import { Cluster } from '../e2e/support/node-process.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
@@ -30,6 +30,22 @@ const GENERATIONS = [
   },
 ] as const
 
+const cluster = await Cluster.start(1)
+const node = cluster.node(0)
+const agent = new ZyndAgent('translator')
+let beating: SingleNodeAgent | undefined
+
+before(async () => {
+  assert.equal((await agent.register(node.url, { summary: 'Translates letters into French.' })).status, 201)
+  beating = new SingleNodeAgent(agent, node)
+  await moreBeats([beating], 1)
+})
+
+after(async () => {
+  await beating?.stop()
+  await cluster.stop()
+})
+
 for (const { spec, client, transport } of GENERATIONS) {
   test(`${spec} finds a live agent and reads it`, async (t) => {
     const installed = await npmPackage(spec)
@@ -38,15 +54,6 @@ for (const { spec, client, transport } of GENERATIONS) {
     const { StreamableHTTPClientTransport } = (await installed.load(transport)) as {
       StreamableHTTPClientTransport: Make
     }
-    const cluster = await Cluster.start(1)
-    t.after(() => cluster.stop())
-    const node = cluster.node(0)
-    const agent = new ZyndAgent('translator')
-    assert.equal((await agent.register(node.url, { summary: 'Translates letters into French.' })).status, 201)
-    const beating = new SingleNodeAgent(agent, node)
-    t.after(() => beating.stop())
-    await moreBeats([beating], 1)
-
     const mcp = new Client({ name: 'test', version: '1.0.0' })
     await mcp.connect(new StreamableHTTPClientTransport(new URL(`${node.url}/mcp`)))
     t.after(() => mcp.close())

@@ -1,4 +1,4 @@
-/** Runs the example that copies a registry to PostgreSQL against three nodes. */
+/** Runs the example that copies a registry to PostgreSQL against two nodes. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,7 +19,7 @@ let folder: string
 
 before(async () => {
   if (withoutPostgres !== false) return
-  cluster = await Cluster.start(3, [])
+  cluster = await Cluster.start(2, [])
   database = await startPostgres()
   // Inside the checkout, so that module resolution finds the packages.
   await mkdir(join(repoRoot, '.data'), { recursive: true })
@@ -51,7 +51,7 @@ const crash = async (child: ChildProcess): Promise<void> => {
 }
 
 test('a copy in PostgreSQL follows the registry, also over a crash', { skip: withoutPostgres }, async () => {
-  const registries = [cluster.node(2).url]
+  const registries = [cluster.node(1).url]
   const clientOf = (name: string) => new RollcallClient({ registries, signer: new ZyndAgent(name).signer })
   const register = (name: string, summary: string) =>
     clientOf(name).register({ name, entity_url: 'http://127.0.0.1:5000', summary })
