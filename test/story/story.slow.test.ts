@@ -128,9 +128,10 @@ test('the story', async (t) => {
     for (const [at, node] of nodes.entries())
       for (const [name, expected] of Object.entries({ ...wanted, ledger: [state, count, routes] }))
         await until(60_000, `${name} at node ${at}`, async () => {
-          const seen = await node.compare(name)
-          assert.deepEqual([seen?.state, seen?.count, seen?.routes].slice(0, expected.length), expected)
-          assert.deepEqual(seen.disagreements, [])
+          const seen = await node.compare(name, (api) =>
+            assert.deepEqual([api?.state, api?.count, api?.routes].slice(0, expected.length), expected),
+          )
+          assert.deepEqual(seen?.disagreements, [])
           return true
         })
   }

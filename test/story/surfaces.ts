@@ -94,9 +94,13 @@ export const surfacesOf = ({ url, dns, token }) => {
     }
   }
 
-  /** Returns undefined if there is no such service, or if it changed meanwhile. Rejects if the node does not answer. */
-  const compare = async (name) => {
+  /**
+   * Returns undefined if there is no such service, or if it changed meanwhile. Rejects if the node does not answer.
+   * @param check gets the answer of the API. If it throws, the other surfaces are not asked, which keeps polling cheap.
+   */
+  const compare = async (name, check?) => {
     const before = await api(name)
+    check?.(before)
     if (before === undefined) return undefined
     const answers = await Promise.all(
       Object.entries(SURFACES)
