@@ -1,14 +1,16 @@
 /** Builds an earlier release from the history of this repository. */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { existsSync, globSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { repoRoot } from '../../scripts/repo.ts'
+import { until } from '../e2e/support/wait.ts'
 import { RELEASE } from './release.ts'
 
 const run = promisify(execFile)
 
+const BUILD_MS = 300_000
 const SOURCES = ['packages', 'scripts', 'package.json', 'package-lock.json', 'tsconfig.base.json']
 
 /**
@@ -31,16 +33,42 @@ export const buildRelease = async (commit: string, target: string): Promise<stri
   return join(target, 'packages/cli/bin/rollcall.js')
 }
 
-/** Returns the command of the latest release. It is built once for all test files and later runs. */
+/** Bundles a built tree with its own script, as users install it. Its command starts in half the time of the tree's. */
+const bundle = async (root: string): Promise<void> => {
+  mkdirSync(join(root, 'bundle'))
+  const script = `await (await import('./scripts/pack/program.ts')).stageProgram(process.argv[1])`
+  await run(process.execPath, ['--input-type=module', '--eval', script, join(root, 'bundle')], { cwd: root })
+}
+
+const isRunning = (pid: number): boolean => {
+  try {
+    return process.kill(pid, 0)
+  } catch {
+    return false
+  }
+}
+
+/** Returns true while another process builds `folder`. The name of a draft contains the pid of its builder. */
+const isBeingBuilt = (folder: string): boolean =>
+  globSync(`${basename(folder)}.*`, { cwd: dirname(folder) }).some((name) => isRunning(Number(name.split('.')[1])))
+
+/** Returns the bundled command of the latest release. It is built once for all test files and later runs. */
 export const builtRelease = async (): Promise<string> => {
   // Below `node_modules`, the compiler would take the sources for those of a library.
-  const folder = join(repoRoot, 'dist/releases', RELEASE.commit)
+  const folder = join(repoRoot, 'dist/releases', `${RELEASE.commit}-bundled`)
+  await until(BUILD_MS, `the build of ${folder}`, async () => existsSync(folder) || !isBeingBuilt(folder))
   if (!existsSync(folder)) {
-    // Two test files can ask for one release at the same time, so the link appears only after a complete build.
-    const draft = `${folder}.${randomUUID()}`
-    await buildRelease(RELEASE.commit, draft)
+    // Two test files can still begin at the same moment, so the link appears only after a complete build.
+    const draft = `${folder}.${process.pid}.${randomUUID()}`
+    try {
+      await buildRelease(RELEASE.commit, draft)
+      await bundle(draft)
+    } catch (error) {
+      rmSync(draft, { recursive: true, force: true })
+      throw error
+    }
     if (existsSync(folder)) rmSync(draft, { recursive: true })
     else symlinkSync(basename(draft), folder)
   }
-  return join(folder, 'packages/cli/bin/rollcall.js')
+  return join(folder, 'bundle/bin/rollcall.js')
 }

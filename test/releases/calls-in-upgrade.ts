@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { DeveloperClient, Team } from '@rollcall/client'
 import { plainClient } from '../../packages/calls/test/nodes/support/servers.ts'
-import { Running } from '../../packages/cli/test/command.ts'
+import { Desk, type Ended, Running } from '../../packages/cli/test/command.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
 import { killWithThisProcess, type NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -35,15 +35,19 @@ export const startCallingTeam = async (
   const founder = nodes[0] ?? assert.fail('no nodes')
   const start = (program: string, words: readonly string[], at: readonly NodeProcess[]): Running => {
     const registries = at.flatMap(({ url }) => ['--registry', url])
-    const env = { PATH: process.env.PATH, HOME: folder }
+    const env = { PATH: process.env.PATH, HOME: folder, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE }
     const child = spawn(process.execPath, [program, ...words, ...registries], { env })
     killWithThisProcess(child)
     return new Running(child)
   }
+  const desk = new Desk(folder)
+  /** A short command of the checkout runs in this process. */
+  const attempt = (program: string, words: readonly string[], at: NodeProcess): Promise<Ended> =>
+    program === ROLLCALL ? desk.call([...words, '--registry', at.url]) : start(program, words, [at]).ended
   const run = async (program: string, words: readonly string[], at: NodeProcess): Promise<string> => {
     // On a busy machine, a signature can outlive the short clock skew of the test.
     const { value } = await until(60_000, words.slice(0, 2).join(' '), async () => {
-      const ended = await start(program, words, [at]).ended
+      const ended = await attempt(program, words, at)
       return !ended.stderr.includes('clock_skew') && ended
     })
     assert.equal(value.code, 0, value.stderr)
@@ -107,7 +111,7 @@ export const startCallingTeam = async (
       await until(30_000, 'the own address', async () => (await begin(service)).text.includes('serverInfo'))
       for (const program of [oldProgram, ROLLCALL])
         await until(30_000, `doctor at the watcher of ${service}`, async () => {
-          const { stdout } = await start(program, ['doctor', `${TEAM}/${service}`, '--token', token], [upgraded]).ended
+          const { stdout } = await attempt(program, ['doctor', `${TEAM}/${service}`, '--token', token], upgraded)
           return /address .*opens a session/.test(stdout)
         })
     }

@@ -74,7 +74,8 @@ for (const [program, ...words] of [
   [ROLLCALL, '--name', 'shop', '--expose', `${site.address().port}`],
 ]) {
   const args = [program, 'run', ...words, '--token', token, '--registry', old.url, '--registry', current.url]
-  const child = spawn(process.execPath, args, { env: { PATH: process.env.PATH, HOME: folder }, stdio: 'ignore' })
+  const env = { PATH: process.env.PATH, HOME: folder, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE }
+  const child = spawn(process.execPath, args, { env, stdio: 'ignore' })
   killWithThisProcess(child)
   ends.push(() => child.kill('SIGKILL') && once(child, 'exit'))
 }
