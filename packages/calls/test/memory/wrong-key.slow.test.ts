@@ -1,8 +1,8 @@
 /** A key that a person enters is tried at its server before it is saved. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { accountAt, startGuarded } from '../nodes/support/guarded.ts'
 import { company, eventually } from './support/company.ts'
-import { accountAt, startGuarded } from './support/guarded.ts'
 
 const { b, payments, support, watch, callable, atEnd } = await company()
 const [owner, sam] = [payments, support].map((token) => accountAt(b.url, token))

@@ -1,9 +1,9 @@
 /** Habits of real servers that an editor's client copes with, and so must ours. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { accountAt, startGuarded } from '../nodes/support/guarded.ts'
+import { BY_HAND } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
-import { accountAt, startGuarded } from './support/guarded.ts'
-import { BY_HAND } from './support/servers.ts'
 
 const { cluster, b, payments, support, callable, byHand, editor, plainOf, watch, atEnd } = await company([
   'limits.reads_per_address_per_minute=0',

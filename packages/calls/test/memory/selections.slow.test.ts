@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '@rollcall/testkit'
 import { listedName } from '../../src/selections/tool-names.ts'
-import { startAgent } from './support/agent.ts'
+import { startAgent } from '../nodes/support/agent.ts'
+import { startLedger, toolOf } from '../nodes/support/ledger.ts'
+import { editor, plainClient } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
-import { startLedger, toolOf } from './support/ledger.ts'
-import { editor, plainClient } from './support/servers.ts'
 
 const { cluster, b, mint, payments, support, watch, callable, atEnd } = await company()
 

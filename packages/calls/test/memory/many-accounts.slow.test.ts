@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Provider } from '../../../../test/providers/provider.ts'
+import { accountAt, startGuarded } from '../nodes/support/guarded.ts'
 import { company, eventually } from './support/company.ts'
-import { accountAt, startGuarded } from './support/guarded.ts'
 
 const { cluster, b, mint, payments, support, watch, callable, editorOf, atEnd } = await company()
 const [owner, sam, admin] = [payments, support, await cluster.mint('--scope admin')].map((token) =>
