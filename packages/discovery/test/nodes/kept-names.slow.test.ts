@@ -3,65 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import { loadConfig, startNode } from '@rollcall/node'
-import { FAST } from '../../../../test/e2e/support/node-process.ts'
 import { until } from '../../../../test/e2e/support/wait.ts'
-import { ownersAt, startRealViews } from '../../../../test/real-views.ts'
-import { newFolder, optionsIn, removeFolders } from '../../../node/test/node-kit.ts'
-
-const LEDGER = 'com.acme/ledger'
-
-const server = (path, more = {}) => ({
-  server_json: {
-    name: LEDGER,
-    version: '1.0.0',
-    remotes: [{ type: 'streamable-http', url: `http://mcp.invalid/${path}` }],
-    ...more,
-  },
-})
-
-/** Returns whose URL editors get. */
-const reached = async ({ url }, name = LEDGER) => {
-  const body = await (await fetch(`${url}/v0.1/servers/${encodeURIComponent(name)}/versions/latest`)).json()
-  return body.server?.remotes[0].url.split('/').at(-1)
-}
-
-test('H8: the name stays with its service when the old instance expires, after a restart, and at a new node', async (t) => {
-  const nodes = []
-  t.after(() => Promise.all(nodes.map((node) => node.stop())).then(removeFolders))
-  const start = async (folder, ...settings) => {
-    const node = await startNode(loadConfig(optionsIn(folder, ...FAST, ...settings), {}).config)
-    nodes.push(node)
-    await until(30_000, 'a ready node', async () => node.registry.cluster.readiness().ready)
-    return node
-  }
-  const folder = newFolder()
-  const first = await start(folder)
-  const { run, team } = ownersAt(first.url)
-  const payments = await team('payments')
-  await payments.create({ expire_seconds: 18 })
-  const old = await payments.instance(1, server('old'))
-  await run(2, 'stranger', () => server('stranger'))
-  const deployed = await payments.instance(3, server('deployed'))
-  await old.session.socket.close()
-  await until(90_000, 'the expiry', async () => {
-    await deployed.session.beat(deployed.agent)
-    return (await fetch(`${first.url}/v1/entities/${old.agent.id}`)).status === 404
-  })
-  assert.equal(await reached(first), 'deployed')
-
-  await deployed.deregister()
-  await first.stop()
-  const restarted = await start(folder)
-  const joined = await start(newFolder(), `mesh.join=${restarted.meshAddresses[0]}`)
-  assert.equal(await reached(restarted), undefined)
-  await until(30_000, 'the claim at the new node', async () => (await reached(joined)) === undefined)
-  await ownersAt(joined.url)
-    .team('payments', { exists: true })
-    .then((again) => again.instance(4, server('later')))
-  for (const node of [joined, restarted])
-    await until(30_000, 'the next instance', async () => (await reached(node)) === 'later')
-})
+import { startRealViews } from '../../../../test/real-views.ts'
+import { reached, server } from '../kept-names-support.ts'
 
 test('H8: a service gives the name up when its instances have another one, and when it is removed', async (t) => {
   const node = await startRealViews(t)
