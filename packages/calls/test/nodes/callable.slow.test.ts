@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { startWebhook } from '../../../alerts/test/nodes/receivers.ts'
 import { parseFileService } from '../../../watcher/src/sources/local-server.ts'
@@ -29,6 +29,8 @@ const claims = async (name) => {
   const { tools } = await ask('find_tools', { service: title, limit: 50 })
   const { agents } = await ask('search_agents', { query: name, include_inactive: true })
   const { client } = await editor(support)
+  const instructions = client.getInstructions()
+  await client.close()
   return {
     list: services.find((one) => one.title === title)?.calls?.callable === true,
     ls: !new RegExp(`^${title} .*(?:not callable|down|stopped)`, 'm').test((await command('ls')).stdout),
@@ -38,7 +40,7 @@ const claims = async (name) => {
     get_agent: (await ask('get_agent', { id: title })).calls?.callable === true,
     search_agents: agents.find(({ service }) => service === title)?.calls?.callable === true,
     overview: title in ((await ask('find_tools', {})).callable ?? {}),
-    instructions: client.getInstructions()?.includes(`${title}:`) === true,
+    instructions: instructions?.includes(`${title}:`) === true,
   }
 }
 const allSay = async (name, expected) => {
@@ -87,85 +89,87 @@ test('R13: with the token of a watcher, all its services stop being callable, in
   assert.deepEqual(typesOf(await alerted('calls.up', 'ledger', 'refunds', 'laptop')), ['calls.down', 'calls.up'])
 })
 
-test('R13: a service is not callable after the token of its watcher has expired', async () => {
-  const server = await byHand()
-  await watch([{ name: 'brief', url: server.url, callable: true }], { token: await mint.payments('--expires 10s') })
-  await listed('brief')
-  await eventually('the end', async () => /not connected/.test(await model.text('brief:about')))
-  await allSay('brief', false)
-})
+describe('services that fail beside each other', { concurrency: true }, () => {
+  test('R13: a service is not callable after the token of its watcher has expired', async () => {
+    const server = await byHand()
+    await watch([{ name: 'brief', url: server.url, callable: true }], { token: await mint.payments('--expires 10s') })
+    await listed('brief')
+    await eventually('the end', async () => /not connected/.test(await model.text('brief:about')))
+    await allSay('brief', false)
+  })
 
-test('R13: a server that starts to refuse the login is not callable until it takes it again', async () => {
-  const [server, other] = [await byHand(), await byHand()]
-  const common = { url: server.url, callable: true, headers: { Authorization: 'Bearer old' }, interval: '1s' }
-  const check = `tcp://127.0.0.1:${other.port}`
-  await watch([
-    { name: 'tickets', ...common },
-    { name: 'checked', ...common, check },
-  ])
-  await Promise.all([listed('tickets'), listed('checked')])
-  await eventually('a call', async () => /^\d+$/.test(await model.text('checked:about')))
-  server.refusal = [401]
-  for (const name of ['tickets', 'checked']) {
-    await allSay(name, false)
-    assert.match(await adviceOn(name), /^login_refused: .*headers/)
-    assert.deepEqual(typesOf(await alerted('calls.down', name)), ['calls.down'])
-  }
-  server.refusal = undefined
-  for (const name of ['tickets', 'checked']) {
-    await allSay(name, true)
-    assert.deepEqual(typesOf(await alerted('calls.up', name)), ['calls.down', 'calls.up'])
-  }
-})
+  test('R13: a server that starts to refuse the login is not callable until it takes it again', async () => {
+    const [server, other] = [await byHand(), await byHand()]
+    const common = { url: server.url, callable: true, headers: { Authorization: 'Bearer old' }, interval: '1s' }
+    const check = `tcp://127.0.0.1:${other.port}`
+    await watch([
+      { name: 'tickets', ...common },
+      { name: 'checked', ...common, check },
+    ])
+    await Promise.all([listed('tickets'), listed('checked')])
+    await eventually('a call', async () => /^\d+$/.test(await model.text('checked:about')))
+    server.refusal = [401]
+    for (const name of ['tickets', 'checked']) {
+      await allSay(name, false)
+      assert.match(await adviceOn(name), /^login_refused: .*headers/)
+      assert.deepEqual(typesOf(await alerted('calls.down', name)), ['calls.down'])
+    }
+    server.refusal = undefined
+    for (const name of ['tickets', 'checked']) {
+      await allSay(name, true)
+      assert.deepEqual(typesOf(await alerted('calls.up', name)), ['calls.down', 'calls.up'])
+    }
+  })
 
-test('R13: a server that does not answer is not callable while its own check passes, also if it is read only once', async () => {
-  const [server, other] = [await byHand(), await byHand()]
-  const check = `tcp://127.0.0.1:${other.port}`
-  await watch([{ name: 'mute', url: server.url, callable: true, check, interval: '1s', refresh: 'never' }])
-  await listed('mute')
-  await eventually('a call', async () => /^\d+$/.test(await model.text('mute:about')))
-  server.refusal = [502]
-  await allSay('mute', false)
-  assert.match(await adviceOn('mute'), /^no_answer: /)
-  server.refusal = undefined
-  await allSay('mute', true)
-})
+  test('R13: a server that does not answer is not callable while its own check passes, also if it is read only once', async () => {
+    const [server, other] = [await byHand(), await byHand()]
+    const check = `tcp://127.0.0.1:${other.port}`
+    await watch([{ name: 'mute', url: server.url, callable: true, check, interval: '1s', refresh: 'never' }])
+    await listed('mute')
+    await eventually('a call', async () => /^\d+$/.test(await model.text('mute:about')))
+    server.refusal = [502]
+    await allSay('mute', false)
+    assert.match(await adviceOn('mute'), /^no_answer: /)
+    server.refusal = undefined
+    await allSay('mute', true)
+  })
 
-test('R13: a server that wants OAuth, and so shows no tools, is not callable', async () => {
-  const server = await byHand()
-  server.refusal = [401, { 'www-authenticate': `Bearer resource_metadata="${server.url}/metadata"` }]
-  await watch([{ name: 'boards', url: server.url, callable: true }])
-  await listed('boards')
-  await allSay('boards', false)
-  assert.match(await adviceOn('boards'), /^login_missing: /)
-  for (const input of [{ query: 'search the boards' }, { service: 'boards' }])
-    assert.match(JSON.stringify((await ask('find_tools', input)).down), /payments\/boards.*wants a login/)
-  assert.match((await ask('find_tools', {})).not_callable['payments/boards'], /wants a login/)
-})
+  test('R13: a server that wants OAuth, and so shows no tools, is not callable', async () => {
+    const server = await byHand()
+    server.refusal = [401, { 'www-authenticate': `Bearer resource_metadata="${server.url}/metadata"` }]
+    await watch([{ name: 'boards', url: server.url, callable: true }])
+    await listed('boards')
+    await allSay('boards', false)
+    assert.match(await adviceOn('boards'), /^login_missing: /)
+    for (const input of [{ query: 'search the boards' }, { service: 'boards' }])
+      assert.match(JSON.stringify((await ask('find_tools', input)).down), /payments\/boards.*wants a login/)
+    assert.match((await ask('find_tools', {})).not_callable['payments/boards'], /wants a login/)
+  })
 
-test('R13: one replica that works keeps a service callable, and gets the calls', async () => {
-  const [good, bad] = [await byHand(), await byHand()]
-  const replica = ({ url }, id) => ({ name: 'twins', id, url, callable: true, interval: '1s' })
-  await watch([replica(good, 'good'), replica(bad, 'bad')])
-  await listed('twins', 2)
-  bad.refusal = [401]
-  await eventually('the refusal', async () =>
-    JSON.stringify(await read('/v1/services/twins')).includes('login_missing'),
-  )
-  await allSay('twins', true)
-  assert.match(await model.text('twins:about'), /^\d+$/)
-})
+  test('R13: one replica that works keeps a service callable, and gets the calls', async () => {
+    const [good, bad] = [await byHand(), await byHand()]
+    const replica = ({ url }, id) => ({ name: 'twins', id, url, callable: true, interval: '1s' })
+    await watch([replica(good, 'good'), replica(bad, 'bad')])
+    await listed('twins', 2)
+    bad.refusal = [401]
+    await eventually('the refusal', async () =>
+      JSON.stringify(await read('/v1/services/twins')).includes('login_missing'),
+    )
+    await allSay('twins', true)
+    assert.match(await model.text('twins:about'), /^\d+$/)
+  })
 
-test('R13: a local server that no longer starts is not callable after the first failed call', async () => {
-  const description = join(cluster.folder, 'description')
-  writeFileSync(description, 'Tells its process.')
-  await watch([{ name: 'notes', ...BY_HAND, env: { DESCRIPTION_FILE: description }, callable: true }])
-  await listed('notes')
-  await allSay('notes', true)
-  rmSync(description)
-  assert.match(await model.text('notes:about'), /exited with code 1/)
-  await allSay('notes', false)
-  assert.deepEqual(typesOf(await alerted('service.down', 'notes')), ['entity.down', 'service.down'])
+  test('R13: a local server that no longer starts is not callable after the first failed call', async () => {
+    const description = join(cluster.folder, 'description')
+    writeFileSync(description, 'Tells its process.')
+    await watch([{ name: 'notes', ...BY_HAND, env: { DESCRIPTION_FILE: description }, callable: true }])
+    await listed('notes')
+    await allSay('notes', true)
+    rmSync(description)
+    assert.match(await model.text('notes:about'), /exited with code 1/)
+    await allSay('notes', false)
+    assert.deepEqual(typesOf(await alerted('service.down', 'notes')), ['entity.down', 'service.down'])
+  })
 })
 
 test('R13: a restart of a watcher and of each node sends no alert about calls', async () => {

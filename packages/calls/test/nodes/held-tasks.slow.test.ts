@@ -1,6 +1,6 @@
 /** Programs that hold tasks, while nodes and watchers restart. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { describe, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { newPen, startAgent, startAuthor, taskOf } from './support/agent.ts'
 import { company, eventually } from './support/company.ts'
@@ -75,103 +75,105 @@ test('R14b: a program gets the id at once, each chunk as it comes, the question,
 })
 
 const POINTS = ['at work', 'before the question is read', 'before the answer', 'after the answer', 'before the result']
-for (const [at, point] of POINTS.entries())
-  for (const successor of ['itself', 'another watcher'])
-    test(`R14: a task outlasts its watcher, which stops ${point} and is followed by ${successor}`, async () => {
-      const name = `lasting-${at}-${successor.length}`
-      const { author, restart } = await offer(name)
-      const restartAt = (number, between) =>
-        number === at ? restart(between, successor === 'itself' ? {} : { name: `${name}-2` }) : between?.()
-      const task = await client.startTask(`payments/${name}`, name)
-      const reader = readerOf(task)
-      await reader.upTo(`${name} `)
-      await restartAt(0, () => pen.allow(name))
-      await reader.upTo(`${name} a1 `)
-      await restartAt(1, () => pen.allow(name))
-      assert.equal((await reader.stop()).text, 'Which year?')
-      await restartAt(2)
-      assert.equal(await task.answer('2027'), true)
-      await restartAt(3, () => pen.allow(name))
-      await reader.upTo(`${name} a1 a2 2027 b1 `)
-      await restartAt(4, () => pen.allow(name))
-      const { text, made } = await reader.stop()
-      const whole = `${name} a1 a2 2027 b1 b2 `
-      assert.deepEqual([text, made, author.ran.length, author.canceled], [whole, whole, 2, []])
-    })
+describe('tasks whose watchers restart beside each other', { concurrency: true }, () => {
+  for (const [at, point] of POINTS.entries())
+    for (const successor of ['itself', 'another watcher'])
+      test(`R14: a task outlasts its watcher, which stops ${point} and is followed by ${successor}`, async () => {
+        const name = `lasting-${at}-${successor.length}`
+        const { author, restart } = await offer(name)
+        const restartAt = (number, between) =>
+          number === at ? restart(between, successor === 'itself' ? {} : { name: `${name}-2` }) : between?.()
+        const task = await client.startTask(`payments/${name}`, name)
+        const reader = readerOf(task)
+        await reader.upTo(`${name} `)
+        await restartAt(0, () => pen.allow(name))
+        await reader.upTo(`${name} a1 `)
+        await restartAt(1, () => pen.allow(name))
+        assert.equal((await reader.stop()).text, 'Which year?')
+        await restartAt(2)
+        assert.equal(await task.answer('2027'), true)
+        await restartAt(3, () => pen.allow(name))
+        await reader.upTo(`${name} a1 a2 2027 b1 `)
+        await restartAt(4, () => pen.allow(name))
+        const { text, made } = await reader.stop()
+        const whole = `${name} a1 a2 2027 b1 b2 `
+        assert.deepEqual([text, made, author.ran.length, author.canceled], [whole, whole, 2, []])
+      })
 
-test('R14: the answer of a model arrives although the watcher has restarted since the question', async () => {
-  const { restart } = await offer('asking', { agent: await startAgent() })
-  const call = (values) => model.call('asking:proofread', values)
-  const asked = taskOf(await call({ message: 'which?' }))
-  await restart()
-  await callable('asking:proofread')
-  const done = await call({ task: asked.task, message: 'formal' })
-  assert.equal(done.content[0].text, 'Bonjour (formal)')
-  await restart()
-  await callable('asking:proofread')
-  assert.equal((await call({ task: taskOf(done).task, message: 'again' })).content[0].text, 'Bonjour (again)')
-})
+  test('R14: the answer of a model arrives although the watcher has restarted since the question', async () => {
+    const { restart } = await offer('asking', { agent: await startAgent() })
+    const call = (values) => model.call('asking:proofread', values)
+    const asked = taskOf(await call({ message: 'which?' }))
+    await restart()
+    await callable('asking:proofread')
+    const done = await call({ task: asked.task, message: 'formal' })
+    assert.equal(done.content[0].text, 'Bonjour (formal)')
+    await restart()
+    await callable('asking:proofread')
+    assert.equal((await call({ task: taskOf(done).task, message: 'again' })).content[0].text, 'Bonjour (again)')
+  })
 
-test('R14b: an answer that is repeated reaches neither the running task nor its next question', async () => {
-  const { author, restart } = await offer('twice', { agent: await startAgent() })
-  const task = await client.startTask('payments/twice', 'first?')
-  const early = client.task(task.target, task.id)
-  await readerOf(task).stop()
-  assert.deepEqual([await early.answer('blind'), await early.answer('blind')], [false, false])
-  const stale = () => client.task('payments/twice', idAtFirst).answer('second?')
-  const idAtFirst = task.id
-  await task.answer('second?')
-  assert.equal((await readerOf(task).stop()).type, 'question')
-  assert.equal(await stale(), false)
-  await restart()
-  assert.equal(await stale(), false)
-  await task.answer('formal')
-  await task.result()
-  assert.equal(await stale(), false)
-  assert.equal(author.ran.length, 3)
-})
+  test('R14b: an answer that is repeated reaches neither the running task nor its next question', async () => {
+    const { author, restart } = await offer('twice', { agent: await startAgent() })
+    const task = await client.startTask('payments/twice', 'first?')
+    const early = client.task(task.target, task.id)
+    await readerOf(task).stop()
+    assert.deepEqual([await early.answer('blind'), await early.answer('blind')], [false, false])
+    const stale = () => client.task('payments/twice', idAtFirst).answer('second?')
+    const idAtFirst = task.id
+    await task.answer('second?')
+    assert.equal((await readerOf(task).stop()).type, 'question')
+    assert.equal(await stale(), false)
+    await restart()
+    assert.equal(await stale(), false)
+    await task.answer('formal')
+    await task.result()
+    assert.equal(await stale(), false)
+    assert.equal(author.ran.length, 3)
+  })
 
-test('R14b: an answer is sent once, although the watcher restarts while the agent still shows its question', async () => {
-  const work = async ({ isAnswer, status, make }) => {
-    if (!isAnswer) return status('INPUT_REQUIRED', 'Pay?')
-    await pen.next('pay')
-    make([{ text: 'paid' }])
-    status('COMPLETED')
-  }
-  const { author, restart } = await offer('silent', { agent: await startAgent({ work }) })
-  const task = await client.startTask('payments/silent', 'invoice')
-  await readerOf(task).stop()
-  const answering = task.answer('yes')
-  await eventually('the answer', () => author.ran.length === 2)
-  await restart()
-  assert.equal(await answering, true)
-  const result = task.result()
-  pen.allow('pay')
-  assert.deepEqual([(await result).text, author.ran.length], ['paid', 2])
-})
+  test('R14b: an answer is sent once, although the watcher restarts while the agent still shows its question', async () => {
+    const work = async ({ isAnswer, status, make }) => {
+      if (!isAnswer) return status('INPUT_REQUIRED', 'Pay?')
+      await pen.next('pay')
+      make([{ text: 'paid' }])
+      status('COMPLETED')
+    }
+    const { author, restart } = await offer('silent', { agent: await startAgent({ work }) })
+    const task = await client.startTask('payments/silent', 'invoice')
+    await readerOf(task).stop()
+    const answering = task.answer('yes')
+    await eventually('the answer', () => author.ran.length === 2)
+    await restart()
+    assert.equal(await answering, true)
+    const result = task.result()
+    pen.allow('pay')
+    assert.deepEqual([(await result).text, author.ran.length], ['paid', 2])
+  })
 
-test('R14: a task that follows up on another has an id of its own', async () => {
-  const { author, restart } = await offer('again', { agent: await startAgent() })
-  const task = await client.startTask('payments/again', 'hi')
-  await task.result()
-  const first = client.task(task.target, task.id)
-  await task.answer('hold')
-  assert.equal(await first.cancel(), 'completed')
-  await restart(author.release)
-  assert.equal((await client.task(first.target, first.id).result()).text, 'Bonjour (hi)')
-  assert.equal((await task.result()).text, 'Bonjour (hold)')
-  assert.deepEqual([author.ran[1].contextId, author.canceled], [author.ran[0].contextId, []])
-})
+  test('R14: a task that follows up on another has an id of its own', async () => {
+    const { author, restart } = await offer('again', { agent: await startAgent() })
+    const task = await client.startTask('payments/again', 'hi')
+    await task.result()
+    const first = client.task(task.target, task.id)
+    await task.answer('hold')
+    assert.equal(await first.cancel(), 'completed')
+    await restart(author.release)
+    assert.equal((await client.task(first.target, first.id).result()).text, 'Bonjour (hi)')
+    assert.equal((await task.result()).text, 'Bonjour (hold)')
+    assert.deepEqual([author.ran[1].contextId, author.canceled], [author.ran[0].contextId, []])
+  })
 
-test('R14: a replica with another store takes neither a task nor its conversation over', async () => {
-  const { stop } = await offer('apart', { agent: await startAgent() })
-  const task = await client.startTask('payments/apart', 'hi')
-  await task.result()
-  await stop()
-  const { author: other } = await offer('apart', { agent: await startAgent(), options: { name: 'elsewhere' } })
-  const impatient = new RollcallClient({ registries: [b.url], token: support, taskPatienceMs: 0 })
-  await assert.rejects(impatient.task(task.target, task.id).answer('more'), { code: 'agent_offline', ran: 'no' })
-  assert.equal(other.ran.length, 0)
+  test('R14: a replica with another store takes neither a task nor its conversation over', async () => {
+    const { stop } = await offer('apart', { agent: await startAgent() })
+    const task = await client.startTask('payments/apart', 'hi')
+    await task.result()
+    await stop()
+    const { author: other } = await offer('apart', { agent: await startAgent(), options: { name: 'elsewhere' } })
+    const impatient = new RollcallClient({ registries: [b.url], token: support, taskPatienceMs: 0 })
+    await assert.rejects(impatient.task(task.target, task.id).answer('more'), { code: 'agent_offline', ran: 'no' })
+    assert.equal(other.ran.length, 0)
+  })
 })
 
 test('R14b: the chunks are whole at an agent that does not stream, also for 200 tasks that start at once', async () => {
