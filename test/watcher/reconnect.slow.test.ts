@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { atDesk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { stretched, until } from '../e2e/support/wait.ts'
@@ -10,7 +10,7 @@ test('a watcher says each time that it has lost its node, and that it is connect
   t.after(() => cluster.clear())
   const address = `127.0.0.1:${await freePort()}`
   const first = await cluster.start('a', [], address)
-  await atDesk(async (desk) => {
+  await atBuiltDesk(async (desk) => {
     writeFileSync(desk.path('services.yaml'), 'services: [{ name: notes, transport: stdio }]\n')
     const watcher = desk.start(['run', '--file', desk.path('services.yaml'), '--registry', address])
     const printed = (...lines) => watcher.printed(new RegExp(lines.join('.*'), 's'), stretched(60_000))

@@ -23,8 +23,8 @@ test('one that dies has failed, and run, ls and call say why', async () => {
   assert.equal((await shown('dies', ({ state }) => state === 'failed')).cause, 'it exited')
   assert.match((await running.ended).stderr, /sh was killed by SIGKILL/)
   const desk = await newDesk()
-  assert.match((await desk.run(['ls', 'dies'])).stdout, /^dies +down .* it exited/m)
-  assert.match((await desk.run(['call', 'dies', '/'])).stderr, /It has failed \(it exited\)\. The call was not sent/)
+  assert.match((await desk.call(['ls', 'dies'])).stdout, /^dies +down .* it exited/m)
+  assert.match((await desk.call(['call', 'dies', '/'])).stderr, /It has failed \(it exited\)\. The call was not sent/)
 })
 
 test('one that is stopped is stopped', async () => {

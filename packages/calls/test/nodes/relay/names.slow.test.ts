@@ -54,7 +54,7 @@ test('H7: the name reaches the same instance in the relay, DNS, the command, the
     await start(t, 'acme/flight-search', 'impostor', false)
     const { id } = await start(t, 'Flight Search', 'own', true)
     const name = 'acme/flight-search'
-    const command = async (...words) => (await desk.run([...words, '--registry', url])).stdout
+    const command = async (...words) => (await desk.call([...words, '--registry', url])).stdout
     const { content } = await views.tool('find_tools', { service: name })
     assert.deepEqual(
       {
