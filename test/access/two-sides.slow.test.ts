@@ -25,10 +25,8 @@ const expectEverywhere = async (tokens, statuses) => {
 /** Lets `b` revoke two tokens, one in each way, and leaves only `a` running. */
 const revokeAtB = async (byKey, byAdmin) => {
   await a.stop()
-  await Promise.all([
-    machines.done(`token revoke ${idOf(byKey)} --no-strict`, withKey),
-    machines.done(`token revoke ${idOf(byAdmin)} --no-strict`, { token: admin }),
-  ])
+  await machines.done(`token revoke ${idOf(byKey)} --no-strict`, withKey)
+  await machines.done(`token revoke ${idOf(byAdmin)} --no-strict`, { token: admin })
   await b.stop()
   await (await a.start()).ready()
 }
@@ -40,9 +38,8 @@ test('P4c: the successors of a revoked token end, unless the revocation knew of 
   await machines.done(`token revoke ${idOf(third)}`, withKey)
   await machines.done(`token revoke ${idOf(fourth)}`, { token: admin })
   await revokeAtB(first, second)
-  // Each command waits in vain for the other node, so they run at once.
-  const [heir, ...unknown] = await Promise.all([replace(known[0]), replace(first).then(replace), replace(second)])
-  const heirs = [heir, known[1]]
+  const unknown = [await replace(await replace(first)), await replace(second)]
+  const heirs = [await replace(known[0]), known[1]]
   assert.equal(await statusAt(a, '/v1/services', unknown[0]), 200)
   await b.start()
   await machines.connected()
@@ -52,7 +49,7 @@ test('P4c: the successors of a revoked token end, unless the revocation knew of 
   const doomed = [await replace(await mint('search')), await mint('search')]
   await expectEverywhere(doomed, [200, 200])
   await revokeAtB(...doomed)
-  const last = await Promise.all([replace(doomed[0]).then(replace), replace(doomed[1])])
+  const last = [await replace(await replace(doomed[0])), await replace(doomed[1])]
   const key = await machines.rekey('', withKey)
   for (const machine of [a, b]) await machine.handOver(key)
   await machines.connected()

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { ManualClock } from '@rollcall/testkit'
 import { Watcher } from '../../packages/watcher/src/loop/watcher.ts'
@@ -14,7 +14,7 @@ import { until } from '../e2e/support/wait.ts'
 import { mockEngine } from './support/mock-engine.ts'
 import { isActive, startRegistry } from './support/registry.ts'
 
-const { cluster, node, newDesk, named, shown } = await startRegistry()
+const { node, newDesk, named, shown } = await startRegistry()
 
 const onHost = (name) => {
   const patch = `import os from 'node:os'; import module from 'node:module'; os.hostname = () => '${name}'; module.syncBuiltinESMExports()`
@@ -170,7 +170,7 @@ describe('the identity of a watcher', { concurrency: true }, () => {
     await Promise.all([shown('orphan', isActive), shown('bystander', isActive)])
     await Promise.all([end(watcher, 'SIGKILL'), end(bystander, 'SIGTERM')])
     await shown('orphan', (entity) => entity.suspect || !isActive(entity))
-    const key = { ROLLCALL_MESH_CLUSTER_KEY_FILE: join(cluster.folder, 'cluster.key') }
+    const key = { ROLLCALL_MESH_CLUSTER_KEY_FILE: join(dirname(node.dataDir), 'cluster.key') }
     const { stdout, stderr } = await operator.call(['remove', '--watcher', 'burned'], key)
     assert.equal(stdout, 'removed 1 instance of the watcher burned\n', stderr)
     await counted('orphan', 0)

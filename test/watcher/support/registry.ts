@@ -5,16 +5,16 @@ import { join } from 'node:path'
 import { after } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { Desk } from '../../../packages/cli/test/command.ts'
-import { LocalCluster } from '../../access/local-cluster.ts'
+import { Cluster } from '../../e2e/support/node-process.ts'
 import { until } from '../../e2e/support/wait.ts'
 
 export const startRegistry = async (settings = []) => {
-  const cluster = new LocalCluster()
   // The tests poll.
-  const node = await cluster.start('node-0', ['limits.reads_per_address_per_minute=10000000', ...settings])
+  const cluster = await Cluster.start(1, ['limits.reads_per_address_per_minute=10000000', ...settings])
+  const node = cluster.node(0)
   const client = new RollcallClient({ registries: [node.url] })
   const desks = []
-  after(() => Promise.all(desks.map((desk) => desk.clear())).finally(() => cluster.clear()))
+  after(() => Promise.all([...desks.map((desk) => desk.clear()), cluster.stop()]))
 
   const newDesk = async () => {
     const desk = new Desk(await mkdtemp(join(tmpdir(), 'rollcall-watcher-')), [])
@@ -33,7 +33,7 @@ export const startRegistry = async (settings = []) => {
     })
     return value
   }
-  return { cluster, node, client, newDesk, named, shown }
+  return { node, client, newDesk, named, shown }
 }
 
 export const isActive = ({ status }) => status === 'active'
