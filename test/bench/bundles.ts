@@ -1,25 +1,17 @@
 /** Builds the checkout and releases as the bundles that users install. */
-import { execFile } from 'node:child_process'
-import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { cp, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { repoRoot } from '../../scripts/repo.ts'
-import { buildRelease } from '../releases/build-release.ts'
+import { buildRelease, bundleTree } from '../releases/build-release.ts'
 import { RELEASE } from '../releases/release.ts'
 
 /** Takes the version of the latest release, or any commit. */
 const commitOf = (text: string): string => (text === RELEASE.version ? RELEASE.commit : text)
 
-const STAGE = 'scripts/pack/program.ts'
-
-/** Bundles a built tree with its own script, and returns the command. */
+/** Bundles a built tree, and returns the command. */
 const bundle = async (root: string, target: string): Promise<string> => {
-  await mkdir(target)
-  const script = `await (await import('./${STAGE}')).stageProgram(process.argv[1])`
-  await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script, target], {
-    cwd: root,
-  })
+  await bundleTree(root, target)
   await symlink(join(root, 'node_modules'), join(target, 'node_modules'))
   return join(target, 'bin/rollcall.js')
 }

@@ -33,11 +33,11 @@ export const buildRelease = async (commit: string, target: string): Promise<stri
   return join(target, 'packages/cli/bin/rollcall.js')
 }
 
-/** Bundles a built tree with its own script, as users install it. Its command starts in half the time of the tree's. */
-const bundle = async (root: string): Promise<void> => {
-  mkdirSync(join(root, 'bundle'))
+/** Bundles a built tree into a new folder with its own script, as users install it. Its command starts in half the time of the tree's. */
+export const bundleTree = async (root: string, target: string): Promise<void> => {
+  mkdirSync(target)
   const script = `await (await import('./scripts/pack/program.ts')).stageProgram(process.argv[1])`
-  await run(process.execPath, ['--input-type=module', '--eval', script, join(root, 'bundle')], { cwd: root })
+  await run(process.execPath, ['--input-type=module', '--eval', script, target], { cwd: root })
 }
 
 const isRunning = (pid: number): boolean => {
@@ -62,7 +62,7 @@ export const builtRelease = async (): Promise<string> => {
     const draft = `${folder}.${process.pid}.${randomUUID()}`
     try {
       await buildRelease(RELEASE.commit, draft)
-      await bundle(draft)
+      await bundleTree(draft, join(draft, 'bundle'))
     } catch (error) {
       rmSync(draft, { recursive: true, force: true })
       throw error
