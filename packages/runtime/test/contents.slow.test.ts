@@ -172,7 +172,7 @@ test('K4: contents count for the capacity of a node and the quota of a developer
           ...owner.proofOf(new Agent(number)),
         })
       assert.deepEqual([await owned(1, 'a'), await owned(2, 'a')], ['ok', 'ok'])
-      assert.match(await owned(3, 'b'), /^quota_exceeded: this developer has 2 entities and 8 times 4 KiB of tools/)
+      assert.match(await owned(3, 'b'), /^quota_exceeded: this team or key has 2 instances and 8 times 4 KiB of tools/)
       await update(cluster, node, new Agent(1), { summary: 'fits' })
       assert.match(await register(cluster, node, new Agent(4), { tools: toolsOf(40, 1_000) }), /^registry_full/)
     },
