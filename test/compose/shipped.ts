@@ -20,6 +20,11 @@ const CALLS = [
 const BUILD_MS = 900_000
 const HEALTHY_MS = 90_000
 const AGREE_MS = 60_000
+/**
+ * An agent can have left a node earlier without a word to the others, as when all nodes restart. Its new home then shows only
+ * 60 s after that node has stopped, or with the next heartbeat after that (U5, U5a).
+ */
+const NEW_HOME_MS = 150_000
 const OUT_MS = 10_000
 
 /** Returns the checks in order. Each depends on the previous ones. */
@@ -103,7 +108,7 @@ export const shippedChecks = (compose: Compose): readonly Check[] => [
       const code = await compose.inspect('node-a', '{{.State.ExitCode}}')
       if (code !== '0') throw new Error(`the exit code is ${code}`)
       await demoIsActiveOn(compose, ['node-b', 'node-c'])
-      await until(AGREE_MS, () => demoHasLeftNodeA(compose))
+      await until(NEW_HOME_MS, () => demoHasLeftNodeA(compose))
     },
   },
   {
