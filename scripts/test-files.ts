@@ -26,6 +26,7 @@ const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
   { path: 'packages/node/test/admin-tokens.test.ts', reason: /^only root can change owners$/ },
   { path: 'packages/data/test/backup.test.ts', reason: /^only root can change owners$/ },
   { path: 'test/clients/relay.slow.test.ts', reason: /^network namespaces are not available$/ },
+  { path: 'test/e2e/no-room.slow.test.ts', reason: /^mount namespaces are not available$/ },
   { path: 'test/e2e/tutorial.slow.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/e2e/way-out.slow.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/releases/manual.slow.test.ts', reason: /^network namespaces are not available$/ },

@@ -32,12 +32,15 @@ const withoutCompilers = ['ajv', 'fast-json-stringify'].map((name) =>
 /**
  * Compiled code is cached inside the package, because only who can change its files may change what runs: the default folder is
  * shared by all users of the machine. Only the owner of the package uses it, so that root leaves no files that the owner cannot remove.
+ * On a full disk, Node would leave an empty draft of each file behind at every start.
  */
 const BIN = `#!/usr/bin/env node
 import { enableCompileCache } from 'node:module'
 
-const { uid } = process.getBuiltinModule('node:fs').statSync(import.meta.dirname)
-if (uid === (process.getuid?.() ?? uid)) enableCompileCache(\`\${import.meta.dirname}/../.cache\`)
+const { statSync, statfsSync } = process.getBuiltinModule('node:fs')
+const { uid } = statSync(import.meta.dirname)
+const { bavail, bsize } = statfsSync(import.meta.dirname)
+if (uid === (process.getuid?.() ?? uid) && bavail * bsize > 2 ** 25) enableCompileCache(\`\${import.meta.dirname}/../.cache\`)
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
 process.on('SIGUSR1', () => undefined)
 const { main } = await import('../dist/rollcall.js')

@@ -10,6 +10,7 @@ export const storeSentence = (error: StoreError, dataDir: string): string => {
     case 'corrupt':
       return `the store in ${dataDir} is damaged (${error.message}). Move it away: the node restores its entries from the other nodes. Without other nodes, restore a backup with --force.`
     default:
+      if (/no space left/i.test(error.message)) return `the disk of ${dataDir} is full. Free some space, and try again.`
       return error.message.startsWith('cannot open')
         ? error.message
         : `cannot open the store in ${dataDir}: ${error.message}`

@@ -37,7 +37,10 @@ export const writeSecretFile = async (
     await syncFolder(dirname(path))
     return true
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EEXIST') return false
+    const failure: NodeJS.ErrnoException = Object(error)
+    if (failure.code === 'EEXIST') return false
+    // Node names no file in the errors of an open one.
+    if (failure.syscall === 'write' || failure.syscall === 'fsync') failure.message += ` '${path}'`
     throw error
   } finally {
     await rm(draft, { force: true })

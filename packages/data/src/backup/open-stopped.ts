@@ -23,6 +23,6 @@ export const readStopped = async <T>(
       throw new BackupError('in_use', `a node is running on ${dataDir}; stop it first`, options)
     if (error.code === 'corrupt') throw new BackupError('damaged', storeSentence(error, dataDir), options)
     if (error.code === 'too_new') throw new BackupError('too_new', storeSentence(error, dataDir), options)
-    throw error
+    throw new Error(storeSentence(error, dataDir), options)
   }
 }
