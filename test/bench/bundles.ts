@@ -16,13 +16,16 @@ const bundle = async (root: string, target: string): Promise<string> => {
   return join(target, 'bin/rollcall.js')
 }
 
-/** Calls `work` with the command of a release or commit. `.` means the checkout. */
-export const withBundle = async <T>(version: string, work: (command: string) => Promise<T>): Promise<T> => {
+/** Calls `work` with the command of a release or commit, and with its built tree. `.` means the checkout. */
+export const withBundle = async <T>(
+  version: string,
+  work: (command: string, root: string) => Promise<T>,
+): Promise<T> => {
   const folder = await mkdtemp(join(tmpdir(), 'rollcall-bench-bundle-'))
   try {
     const source = version === '.' ? repoRoot : join(folder, 'source')
     if (source !== repoRoot) await buildRelease(commitOf(version), source)
-    return await work(await bundle(source, join(folder, 'bundle')))
+    return await work(await bundle(source, join(folder, 'bundle')), source)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }

@@ -2,9 +2,12 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
+import { areEqual } from '../e2e/support/cluster-view.ts'
+import { metricsOf } from '../e2e/support/metrics.ts'
+import { Cluster, type NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
-import { type BenchNode, BenchNodes, untilEqual } from './bench-node.ts'
+import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { inTurns } from './in-turns.ts'
 import { CommandProcess } from './load/command-process.ts'
 import type { CrowdCommand } from './load/crowd.ts'
@@ -23,14 +26,16 @@ const NO_LIMITS = [
   'limits.sockets_per_address=0',
 ]
 
-const read = async <T>(node: BenchNode, path: string): Promise<T> => (await fetch(node.url + path)).json() as Promise<T>
+type AnyNode = BenchNode | NodeProcess
 
-const sumOf = async (nodes: readonly BenchNode[], metric: string): Promise<number> => {
-  const samples = (await Promise.all(nodes.map((node) => node.metrics()))).flatMap((metrics) => [...metrics])
+const read = async <T>(node: AnyNode, path: string): Promise<T> => (await fetch(node.url + path)).json() as Promise<T>
+
+const sumOf = async (nodes: readonly AnyNode[], metric: string): Promise<number> => {
+  const samples = (await Promise.all(nodes.map((node) => metricsOf(node.url)))).flatMap((metrics) => [...metrics])
   return samples.reduce((sum, [name, value]) => (name.replace(/\{.*/, '') === metric ? sum + value : sum), 0)
 }
 
-const suspicions = (nodes: readonly BenchNode[]): Promise<number> => sumOf(nodes, 'rollcall_suspicions_total')
+const suspicions = (nodes: readonly AnyNode[]): Promise<number> => sumOf(nodes, 'rollcall_suspicions_total')
 
 /** Returns the share of one core that the node uses, in percent. */
 const cpuShare = async (node: BenchNode, ms: number): Promise<number> => {
@@ -68,15 +73,15 @@ const routesWhileBusy = async (nodes: readonly BenchNode[], ms: number): Promise
   return least
 }
 
-const attached = async (node: BenchNode): Promise<number> => {
+const attached = async (node: AnyNode): Promise<number> => {
   type Line = { readonly self: boolean; readonly attached_entities: number | null }
   const { nodes } = await read<{ readonly nodes: readonly Line[] }>(node, '/v1/cluster')
   return nodes.find(({ self }) => self)?.attached_entities ?? 0
 }
 
-const killNode = async ([killed, ...others]: readonly BenchNode[]): Promise<Figure[]> => {
+const killNode = async ([killed, ...others]: readonly NodeProcess[]): Promise<Figure[]> => {
   const before = await suspicions(others)
-  await killed?.stop()
+  await killed?.kill()
   let longestMs = 0
   const { tookMs } = await until(180_000, 'all instances connected to the other nodes', async () => {
     const startedMs = performance.now()
@@ -97,19 +102,15 @@ const killNode = async ([killed, ...others]: readonly BenchNode[]): Promise<Figu
   ]
 }
 
-/** Starts three nodes and registers the instances. `connect` attaches them all to the first node. */
-const startCrowd = async (ending: AsyncDisposableStack, root?: string) => {
-  const { nodes } = ending.adopt(await BenchNodes.of(3, NO_LIMITS, root), (all) => all.stop())
+/** Registers the instances. Returns a function that attaches them all to the first node. */
+const startCrowd = async (ending: AsyncDisposableStack, nodes: readonly AnyNode[]) => {
   const crowd = new CommandProcess<CrowdCommand>(new URL('./load/crowd.ts', import.meta.url))
   ending.defer(() => crowd.end())
-  await Promise.all(
-    nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })),
-  )
   for (const node of nodes) await until(60_000, 'a ready node', async () => (await fetch(`${node.url}/ready`)).ok)
   const [home] = nodes
   await crowd.do({ type: 'register', url: home.url, services: SERVICES, instancesEach: INSTANCES_EACH })
-  await untilEqual(nodes, 120_000)
-  const connect = async (perSocket: number): Promise<void> => {
+  await until(120_000, 'equal digests', () => areEqual(nodes.map(({ url }) => url)))
+  return async (perSocket: number): Promise<void> => {
     await crowd.do({ type: 'connect', urls: nodes.map(({ url }) => url), perSocket, overMs: INTERVAL_MS })
     await until(
       60_000,
@@ -117,13 +118,17 @@ const startCrowd = async (ending: AsyncDisposableStack, root?: string) => {
       async () => (await attached(home)) === COUNT || (await pause(1_000, false)),
     )
   }
-  return { nodes, home, connect }
 }
 
 const run = async ({ quick, say }: BenchOptions): Promise<readonly Figure[]> => {
   const quietMs = quick ? 60_000 : 900_000
   await using ending = new AsyncDisposableStack()
-  const { nodes, home, connect } = await startCrowd(ending)
+  const { nodes } = ending.adopt(await BenchNodes.of(3, NO_LIMITS), (all) => all.stop())
+  const [home] = nodes
+  await Promise.all(
+    nodes.map((node) => node.start({ join: nodes.flatMap((other) => (other === node ? [] : [other.mesh])) })),
+  )
+  const connect = await startCrowd(ending, nodes)
   say(`${COUNT} instances registered; ${SHARED} on each socket, which needs no pings`)
   await connect(SHARED)
   const shared = await cpuShare(home, 2 * INTERVAL_MS)
@@ -156,10 +161,13 @@ export const crowdKill: Bench = {
   argument: 'VERSION',
   what: 'the death of a node with 10 000 connected instances, beside a release',
   run: (options) =>
-    inTurns(options, { [LOOK_UP]: 0.1 }, async (root: string) => {
+    inTurns(options, { [LOOK_UP]: 0.1 }, async (program: string) => {
       await using ending = new AsyncDisposableStack()
-      const { nodes, connect } = await startCrowd(ending, root)
+      const cluster = ending.adopt(await Cluster.start(0, NO_LIMITS), (all) => all.stop())
+      while (cluster.nodes.length < 3) await cluster.add({ program })
+      await cluster.connected()
+      const connect = await startCrowd(ending, cluster.nodes)
       await connect(1)
-      return await killNode(nodes)
+      return await killNode(cluster.nodes)
     }),
 }

@@ -5,8 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { loadNodeKey } from '@rollcall/data'
 import { nativeSigner } from '@rollcall/identity/node'
 import { nodeIdOf } from '@rollcall/protocol'
-import { BenchNodes } from './bench-node.ts'
-import { inTurns } from './in-turns.ts'
+import { inTurns, withLoneNode } from './in-turns.ts'
 import { median } from './ratios.ts'
 import { activeRows } from './seed/active.ts'
 import { writeStore } from './seed/stores.ts'
@@ -32,19 +31,19 @@ export const firstPage = {
     const seed = randomBytes(32)
     options.say('signing registrations and heartbeats')
     const rows = [...activeRows(options.quick ? 5_000 : 100_000, nodeIdOf(nativeSigner(seed).publicKey), [])]
-    return inTurns(options, { [FIRST]: 0.1 }, async (root) => {
-      await using ending = new AsyncDisposableStack()
-      const [node] = ending.adopt(await BenchNodes.of(1, SETTINGS, root), (all) => all.stop()).nodes
-      await writeStore(node.dataDir, rows, root)
-      await loadNodeKey(node.dataDir, seed)
-      await node.start({ join: [] })
-      await pause(VISIT_AFTER_MS)
-      const times = []
-      while (times.length < 6) times.push(await timePage(node))
-      return [
-        { what: FIRST, value: times[0], unit: 'ms' },
-        { what: 'later requests', value: median(times.slice(1)), unit: 'ms' },
-      ]
-    })
+    return inTurns(options, { [FIRST]: 0.1 }, (command, root) =>
+      withLoneNode(command, SETTINGS, async (node) => {
+        await writeStore(node.dataDir, rows, root)
+        await loadNodeKey(node.dataDir, seed)
+        await node.start(600_000)
+        await pause(VISIT_AFTER_MS)
+        const times = []
+        while (times.length < 6) times.push(await timePage(node))
+        return [
+          { what: FIRST, value: times[0], unit: 'ms' },
+          { what: 'later requests', value: median(times.slice(1)), unit: 'ms' },
+        ]
+      }),
+    )
   },
 }

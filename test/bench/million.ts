@@ -2,6 +2,7 @@
  * Measures one node with a million active entities, most of them at other nodes: its start, its memory, and searches while 20 000
  * agents send it heartbeats.
  */
+import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -14,7 +15,7 @@ import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { type Side, withBothTrees } from './bundles.ts'
-import { inTurns } from './in-turns.ts'
+import { inTurns, withLoneNode } from './in-turns.ts'
 import type { BeatsInput, BeatsOutput } from './load/beats.ts'
 import { inOtherProcess } from './load/other-process.ts'
 import { besideRelease } from './ratios.ts'
@@ -196,10 +197,14 @@ export const firstStart: Bench = {
   argument: 'VERSION',
   what: 'the start of a node with a million entities and no saved search index, beside a release',
   run: (options) =>
-    inTurns(options, { [UNTIL_SEARCHES]: 0.5 }, async (root: string) => {
-      await using ending = new AsyncDisposableStack()
-      const [node] = ending.adopt(await BenchNodes.of(1, SETTINGS, root), (all) => all.stop()).nodes
-      await copyEntries(await largeStore(options.quick ? 100_000 : 1_000_000, options.say), node.dataDir, root)
-      return [{ what: UNTIL_SEARCHES, value: (await startTimes(node)).searches, unit: 's' }]
-    }),
+    inTurns(options, { [UNTIL_SEARCHES]: 0.5 }, (command: string, root: string) =>
+      withLoneNode(command, SETTINGS, async (node) => {
+        await copyEntries(await largeStore(options.quick ? 100_000 : 1_000_000, options.say), node.dataDir, root)
+        const startedMs = performance.now()
+        await node.start(900_000)
+        const { ok } = await fetch(`${node.url}/v1/search?q=weather`)
+        assert.ok(ok, 'a node that has started answers searches')
+        return [{ what: UNTIL_SEARCHES, value: (performance.now() - startedMs) / 1_000, unit: 's' }]
+      }),
+    ),
 }

@@ -109,7 +109,7 @@ export class NodeProcess {
   }
 
   /** Starts the process. A restart uses the same ports. */
-  async start(): Promise<this> {
+  async start(withinMs = 30_000): Promise<this> {
     this.#addresses ??= [this.#http ?? `127.0.0.1:${await freePort()}`, `/ip4/127.0.0.1/tcp/${await freePort()}/ws`]
     const [http, mesh] = this.#addresses
     const options = ['--name', this.name, '--data', this.dataDir, '--http', http, '--mesh', mesh]
@@ -121,7 +121,7 @@ export class NodeProcess {
       env: { ...process.env, HOME: `${this.dataDir}-home`, ...this.#environment, ROLLCALL_LOG_FORMAT: 'json' },
     })
     killWithThisProcess(child)
-    this.#started = { child, ...(await within(30_000, `start of ${this.name}`, this.#upLine(child))) }
+    this.#started = { child, ...(await within(withinMs, `start of ${this.name}`, this.#upLine(child))) }
     return this
   }
 
