@@ -5,7 +5,7 @@ import { systemClock } from '@rollcall/client'
 import { STREAM, said, scriptedAgent, sse } from './support/scripted-agent.ts'
 
 /** Lets pauses pass at once. Returns the result, and each progress with its delay. */
-const ask = async (t, first, { onPause = () => undefined, isProgram = false } = {}) => {
+const ask = async (t, first, onPause = () => undefined) => {
   let nowMs = 0
   let stream = null
   let sentMs = 0
@@ -25,29 +25,22 @@ const ask = async (t, first, { onPause = () => undefined, isProgram = false } = 
     response.writeHead(200, STREAM).write(sse({ message: said(first) }))
   })
   const progress = []
-  const onProgress = (text) => progress.push({ text, afterMs: nowMs - sentMs })
-  if (!isProgram) return { result: await call({ message: 'Hi' }, onProgress), progress }
-  const { task } = await call({ message: 'Hi' }, undefined, 'start')
-  return { result: await call({ task }, onProgress, 'follow'), progress }
+  const result = await call({ message: 'Hi' }, (text) => progress.push({ text, afterMs: nowMs - sentMs }))
+  return { result, progress }
 }
 
-for (const [caller, isProgram] of [
-  ['a model', false],
-  ['a program', true],
-]) {
-  test(`a plain message reaches ${caller} as progress long before the wait for more ends`, async (t) => {
-    const { result, progress } = await ask(t, 'Do not ship.', { isProgram })
-    assert.deepEqual(result.texts, ['Do not ship.'])
-    assert.match(JSON.stringify(result), /may therefore be incomplete/)
-    assert.deepEqual(
-      progress.map(({ text, afterMs }) => [text, afterMs < 5_000]),
-      [['Do not ship.', true]],
-    )
-  })
+test('a plain message reaches the caller as progress long before the wait for more ends', async (t) => {
+  const { result, progress } = await ask(t, 'Do not ship.')
+  assert.deepEqual(result.texts, ['Do not ship.'])
+  assert.match(JSON.stringify(result), /may therefore be incomplete/)
+  assert.deepEqual(
+    progress.map(({ text, afterMs }) => [text, afterMs < 5_000]),
+    [['Do not ship.', true]],
+  )
+})
 
-  test(`an answer that follows "On it" after some seconds reaches ${caller}`, async (t) => {
-    const answerLate = (afterMs, stream) => afterMs >= 6_000 && stream.end(sse({ message: said('Do not ship.') }))
-    const { result } = await ask(t, 'On it.', { onPause: answerLate, isProgram })
-    assert.match(result.texts.join(), /On it\..*Do not ship\./s)
-  })
-}
+test('an answer that follows "On it" after some seconds is not lost', async (t) => {
+  const answerLate = (afterMs, stream) => afterMs >= 6_000 && stream.end(sse({ message: said('Do not ship.') }))
+  const { result } = await ask(t, 'On it.', answerLate)
+  assert.match(result.texts.join(), /On it\..*Do not ship\./s)
+})

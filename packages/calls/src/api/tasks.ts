@@ -10,6 +10,7 @@ import {
   isOpenTask,
   type Json,
   objectAt,
+  ok,
   parseHandle,
   parseJsonObject,
   type Result,
@@ -22,9 +23,9 @@ import {
 import { Type } from '@sinclair/typebox'
 import { argumentsOf } from '../begun-tasks.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
-import type { ToolResult, Tools } from '../tools.ts'
+import type { ToolCall, ToolResult, Tools } from '../tools.ts'
 import { ARGUMENTS, answerOf, toolCallOf, writtenArguments } from './call.ts'
-import { LINES, leaving, lineAnswer } from './line-answer.ts'
+import { LINES, type Lines, leaving, lineAnswer } from './line-answer.ts'
 
 const CURSOR_CHARS_MAX = 200
 const LINE_FEED = Buffer.from('\n')
@@ -56,6 +57,11 @@ const TASK = required(
 )
 const AFTER = field.text(CURSOR_CHARS_MAX, {
   description: 'The cursor of the last event. Without it, all chunks come.',
+})
+
+const STREAM = field.flag({
+  description:
+    'Answers 200 at once, with lines of JSON: events of the type status and empty lines, then the state or an error.',
 })
 
 const STATES: readonly TaskState[] = [
@@ -111,6 +117,11 @@ const DOCS = { tag: 'search', responses: { 200: StateSchema } } as const
 
 const workingLine = (task: string): string => `${JSON.stringify({ type: 'working', task, state: 'working' })}\n`
 
+const statusesTo =
+  (tell: Lines['tell']): ToolCall['onProgress'] =>
+  ({ message: text }) =>
+    text && tell(`${JSON.stringify({ type: 'status', text })}\n`)
+
 /** A tool that has answered at once has no task. */
 const stateLine = (result: ToolResult, events?: readonly Json[]): string | Buffer => {
   const { task = '', state = 'completed', ...more } = objectAt(parseJsonObject(result.meta ?? ''), TASK_META)
@@ -120,37 +131,46 @@ const stateLine = (result: ToolResult, events?: readonly Json[]): string | Buffe
 }
 
 export const taskRoutes = (tools: Tools): readonly Route[] => {
-  const take = async (
-    asked: Pick<Call, 'context' | 'request' | 'reply'>,
-    id: string,
-    task: TaskStep,
-    values: WrittenObject = argumentsOf(task),
-  ): Promise<Result<unknown>> => {
+  /** Returns the line with the state after the step. */
+  const step = async (call: ToolCall): Promise<Result<string | Buffer>> => {
     const events: Json[] = []
     let bytes = 0
     const onChunk = (event: Buffer): undefined => {
       bytes += event.length
       if (bytes <= 2 * CALL_LIMITS.resultBytesMax) events.push(parseJsonObject(event.toString()) ?? {})
     }
-    const result = await tools.call({ ...toolCallOf(asked, id, values, leaving(asked.reply)), task, onChunk })
-    if (result.ok) return jsonAnswer(asked.reply, stateLine(result.value, events.length > 0 ? events : undefined))
+    const result = await tools.call({ ...call, onChunk })
+    if (result.ok) return ok(stateLine(result.value, events.length > 0 ? events : undefined))
     const begun = result.details?.task
-    return typeof begun === 'string' ? jsonAnswer(asked.reply, workingLine(begun)) : result
+    return typeof begun === 'string' ? ok(workingLine(begun)) : result
+  }
+  const take = async (
+    asked: Pick<Call, 'context' | 'request' | 'reply'>,
+    { id, stream }: { readonly id: string; readonly stream?: boolean },
+    task: TaskStep,
+    values: WrittenObject = argumentsOf(task),
+  ): Promise<Result<unknown>> => {
+    if (stream)
+      return lineAnswer(asked, async ({ left, tell }) => {
+        const line = await step({ ...toolCallOf(asked, id, values, left), task, onProgress: statusesTo(tell) })
+        return line.ok ? line.value : failureLine(line)
+      })
+    const line = await step({ ...toolCallOf(asked, id, values, leaving(asked.reply)), task })
+    return line.ok ? jsonAnswer(asked.reply, line.value) : line
   }
   return [
     route({
       ...STEP,
       id: 'startTask',
       endpoint: 'POST /v1/tasks',
-      body: inBody({ id: ID, arguments: ARGUMENTS }),
+      body: inBody({ id: ID, arguments: ARGUMENTS, stream: STREAM }),
       docs: {
         ...DOCS,
         summary: 'Start a task, at most once',
         description:
           'Requires a token with the scope call, as do the other steps. The arguments of an agent are message, data or both. Answers as soon as the agent has named the task, or has answered without one. An error says in ran whether the task may have begun.',
       },
-      handler: (call) =>
-        take(call, call.body.id, { kind: 'start' }, writtenArguments(call.request, call.body.arguments)),
+      handler: (call) => take(call, call.body, { kind: 'start' }, writtenArguments(call.request, call.body.arguments)),
     }),
     route({
       ...RULES,
@@ -178,7 +198,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
           const result = await tools.call({
             ...toolCallOf(call, call.query.id, argumentsOf(task), left),
             task,
-            onProgress: ({ message: text }) => text && tell(`${JSON.stringify({ type: 'status', text })}\n`),
+            onProgress: statusesTo(tell),
             onChunk: (event) => write(Buffer.concat([event, LINE_FEED])),
             onTask: (id) => void write(workingLine(id)),
           })
@@ -189,7 +209,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
       ...STEP,
       id: 'answerTask',
       endpoint: 'POST /v1/tasks/answer',
-      body: inBody({ id: ID, task: TASK, arguments: ARGUMENTS, after: AFTER }),
+      body: inBody({ id: ID, task: TASK, arguments: ARGUMENTS, after: AFTER, stream: STREAM }),
       docs: {
         ...DOCS,
         summary: "Answer an agent's question",
@@ -197,10 +217,10 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
           'The arguments are message, data or both. With the id that came with the question, the answer reaches only that question, so it is safe to repeat. With the id that came with the end, it starts a new task in the same conversation.',
       },
       handler: (call) => {
-        const { id, task, after, arguments: given } = call.body
+        const { task, after, arguments: given } = call.body
         if (!given.message && !given.data) return invalidField('arguments', 'message, data or both')
         const text = withTextAt(writtenArguments(call.request, given).text, ['task'], JSON.stringify(task))
-        return take(call, id, { kind: 'answer', id: task, after }, { text, value: { ...given, task } })
+        return take(call, call.body, { kind: 'answer', id: task, after }, { text, value: { ...given, task } })
       },
     }),
     route({
@@ -213,7 +233,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
         summary: 'Cancel a task',
         description: 'Returns the state afterwards, which is another if the task had already ended.',
       },
-      handler: (call) => take(call, call.body.id, { kind: 'cancel', id: call.body.task }),
+      handler: (call) => take(call, call.body, { kind: 'cancel', id: call.body.task }),
     }),
   ]
 }

@@ -44,12 +44,13 @@ export const callAgent = async (
   const client = new RollcallClient({ ...context.clientOptions(context.registries.urls), taskPatienceMs: PATIENCE_MS })
   const { skill, input } = firstCallOf(skills, asked)
   const [target, output] = [`${service}:${skill}`, new TaskOutput(context)]
+  const sending = { signal, onStatus: (text: string): void => output.showStatus(text) }
   let task = asked.task === undefined ? undefined : client.task(target, asked.task)
   try {
     let isSent = true
-    if (task === undefined) task = await client.startTask(target, input, { signal })
+    if (task === undefined) task = await client.startTask(target, input, sending)
     else if (asked.cancel) await task.cancel({ signal })
-    else if ((asked.text ?? asked.data) !== undefined) isSent = await task.answer(input, { signal })
+    else if ((asked.text ?? asked.data) !== undefined) isSent = await task.answer(input, sending)
     for (;;) {
       for await (const event of task.events({ signal })) await output.show(event)
       const { state, id } = task
@@ -61,7 +62,7 @@ export const callAgent = async (
       if (!canAsk(context) || context.json) throw unanswered(id)
       const message = await answerTo(context, '> ', signal)
       if (message === undefined) throw signal.reason ?? new CommandError(LEFT)
-      isSent = message === '' || (await task.answer(message, { signal }))
+      isSent = message === '' || (await task.answer(message, sending))
     }
   } catch (error) {
     if (task !== undefined) await leave(context, title, task, signal.aborted ? LEFT.code : Object(error).code)
@@ -90,6 +91,8 @@ const unanswered = (task: string): CommandError =>
 class TaskOutput {
   readonly #context: Context
   #heard = ''
+  /** Following a task begins with its latest status, which may have come already. */
+  #latest = ''
   /** Each result begins with all artifacts, also those that came with an earlier question. */
   #printed: readonly string[] = []
 
@@ -97,13 +100,18 @@ class TaskOutput {
     this.#context = context
   }
 
+  showStatus(text: string): void {
+    if (text === this.#latest) return
+    this.#latest = text
+    this.#heard = (this.#heard + text).slice(-HEARD_CHARS_MAX)
+    this.#context.note(text)
+  }
+
   async show(event: TaskEvent): Promise<void> {
     const context = this.#context
-    if (event.type === 'status') {
-      this.#heard = (this.#heard + event.text).slice(-HEARD_CHARS_MAX)
-      return context.note(event.text)
-    }
+    if (event.type === 'status') return this.showStatus(event.text)
     if (!('result' in event)) return
+    this.#latest = ''
     const { content, notes, json } = event.result
     const missed = String(notes.statuses ?? '')
       .split('\n')

@@ -18,7 +18,7 @@ import { proxiedFetch } from '../http/proxied-fetch.ts'
 import { type Token, withToken } from '../http/with-token.ts'
 import { CallTransport, type Line } from './call-transport.ts'
 import { Patience } from './patience.ts'
-import { bodyOf, Task, type TaskInput, type TaskIo, type TaskOptions } from './task.ts'
+import { type StatusOptions, sendMessage, Task, type TaskInput, type TaskIo, type TaskOptions } from './task.ts'
 import { type Arguments, ToolError, ToolResult, textOfArguments } from './tool-result.ts'
 import { type Callability, watchCallable } from './watch-callable.ts'
 
@@ -141,12 +141,12 @@ export class CallClient {
    * @param target an agent, such as `payments/researcher`, or the id of an MCP tool that runs as a task.
    * @throws RollcallError whose `ran` says whether the task may have begun.
    */
-  async startTask(target: string, input: TaskInput, { signal }: TaskOptions = {}): Promise<Task> {
-    const request = { path: '/v1/tasks', body: bodyOf(target, input), isStream: false, signal }
+  async startTask(target: string, input: TaskInput, options: StatusOptions = {}): Promise<Task> {
     const patience = new Patience(this.io, DEADLINE_MS)
     for (;;) {
       try {
-        return new Task(this.#tasks, target, await this.#tasks.transport.send(request))
+        const begun = await sendMessage(this.#tasks.transport, '/v1/tasks', { id: target }, input, options)
+        return new Task(this.#tasks, target, begun)
       } catch (error) {
         // A program may start more tasks at once than a node or a watcher takes calls.
         if (
@@ -155,7 +155,7 @@ export class CallClient {
           error.ran !== 'no'
         )
           throw error
-        await patience.outlast(error, signal)
+        await patience.outlast(error, options.signal)
       }
     }
   }

@@ -28,13 +28,31 @@ export interface TaskOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export interface StatusOptions extends TaskOptions {
+  /** Gets what the agent reports while the method waits. */
+  readonly onStatus?: ((text: string) => void) | undefined
+}
+
 export interface TaskIo {
   readonly transport: CallTransport
   newPatience(): Patience
 }
 
-export const bodyOf = (id: string, input: TaskInput, task?: string, after?: string): string =>
-  JSON.stringify({ id, task, after, arguments: typeof input === 'string' ? { message: input } : input })
+/** Sends a message, and returns the line with the state of the task. @param to names the agent, and perhaps the task. */
+export const sendMessage = (
+  transport: CallTransport,
+  path: string,
+  to: { readonly id: string; readonly task?: string; readonly after?: string },
+  input: TaskInput,
+  { signal, onStatus }: StatusOptions,
+): Promise<Line> => {
+  const values = typeof input === 'string' ? { message: input } : input
+  const body = JSON.stringify({ ...to, arguments: values, stream: onStatus && true })
+  return transport.send({ path, body, isStream: false, signal }, ({ value }) => {
+    if (value.type === 'status') onStatus?.(String(value.text))
+    return value.type !== 'status'
+  })
+}
 
 export const ENDS_OF_TASKS: Readonly<Partial<Record<TaskState, string>>> = {
   input_required: 'the agent waits for an answer',
@@ -93,7 +111,7 @@ export class Task {
   }
 
   /** Waits for the end. @throws ToolError if the task has failed or was canceled, or if its agent has a question. */
-  async result(options: TaskOptions & { readonly onStatus?: (text: string) => void } = {}): Promise<ToolResult> {
+  async result(options: StatusOptions = {}): Promise<ToolResult> {
     let last: Stop | undefined
     for await (const event of this.events(options))
       if (event.type === 'status') options.onStatus?.(event.text)
@@ -107,23 +125,23 @@ export class Task {
    * Answers the question that `events` has given last. After the end, it starts a new task in the same conversation.
    * Returns false if nothing was sent because the task had gone on; `events` then tells how.
    */
-  async answer(input: TaskInput, { signal }: TaskOptions = {}): Promise<boolean> {
+  async answer(input: TaskInput, options: StatusOptions = {}): Promise<boolean> {
     // The id is already that of a question which the program has not seen.
     if (this.#stop?.type === 'question') return false
     const [patience, wasOver] = [this.#io.newPatience(), this.#stop?.type === 'end']
-    const body = bodyOf(this.target, input, this.#id, wasOver ? '' : this.#cursor)
+    const to = { id: this.target, task: this.#id, after: wasOver ? '' : this.#cursor }
     // The watcher gives such an answer only to the question in the id.
     const isRepeatable = ![undefined, SEEN_END].includes(parseHandle(this.#id)?.seen)
     for (let mayBeSent = false; ;) {
       try {
-        const line = await this.#io.transport.send({ path: '/v1/tasks/answer', body, isStream: false, signal })
+        const line = await sendMessage(this.#io.transport, '/v1/tasks/answer', to, input, options)
         if (wasOver) this.#cursor = ''
         this.#step(line)
         return mayBeSent || line.value.sent !== false
       } catch (error) {
         mayBeSent ||= error instanceof RollcallError && error.ran === 'maybe'
         if (mayBeSent && !isRepeatable) throw error
-        await patience.outlast(error, signal).catch((last: RollcallError) => {
+        await patience.outlast(error, options.signal).catch((last: RollcallError) => {
           throw mayBeSent && last.ran === 'no' ? withRan(last, 'maybe') : last
         })
       }

@@ -43,8 +43,6 @@ export interface Wait {
   readonly onProgress: (text: string) => void
   /** Called after each event or reading that leaves the task at work. */
   readonly onUpdate?: (task: AgentTask) => void
-  /** Called while the agent leaves its stream open after a plain message. */
-  readonly onLeftOpen?: () => void
 }
 
 /** What comes with a message to a task, apart from its parts. */
@@ -77,8 +75,6 @@ const REQUEST_MS_MAX = 3_600_000
 const NAMING_MS = 2_000
 /** Silence after which a stream is checked, because it can hang, or stay open after the answer. */
 const QUIET_MS = 10_000
-/** Time for an agent to close its stream after a plain message. */
-const CLOSING_MS = 500
 const BUSY = notRun(
   'validation_failed',
   'the task is still running, so the message was not sent; wait for it, or cancel it',
@@ -438,9 +434,7 @@ export class AgentTask {
     // "On it" looks like an answer, so the result waits for more. Meanwhile the caller can already read the message.
     this.#turn.showMessage()
     this.#tellProgress()
-    const silentMs = performance.now() - this.#heardMs
-    if (this.#turn.endsWithMessage && silentMs >= CLOSING_MS) for (const { onLeftOpen } of this.#waiters) onLeftOpen?.()
-    if (silentMs < QUIET_MS) return
+    if (performance.now() - this.#heardMs < QUIET_MS) return
     const [turn, checkedMs] = [this.#turn, performance.now()]
     this.#heardMs = checkedMs
     const [read] = await Promise.allSettled([this.isNamed ? this.#read(signal) : undefined])

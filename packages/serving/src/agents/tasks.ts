@@ -78,19 +78,15 @@ export class AgentTasks {
     let [own, told]: [string, string | undefined] = [given?.own ?? '', undefined]
     return following([left], async (ending) => {
       if (step !== 'follow') void pause(this.#clock, AGENT_TOOL.waitMs, ending.signal).then(() => ending.abort())
-      // Only a follower gets progress, so a program must not wait here for the end of a stream.
-      const endStep = (): void => {
-        if (step === 'start' || step === 'answer') ending.abort()
-      }
       const onUpdate = (task: AgentTask): void => {
         if (task.isHeld && told === undefined && this.#ids.areLasting && (own !== given?.own || step === 'follow')) {
           told = this.#ids.format(own, caller, task.name)
           if (!handle?.startsWith(told)) call.onId(told)
         }
         call.onUpdate?.(task)
-        if (task.isHeld) endStep()
+        if (task.isHeld && (step === 'start' || step === 'answer')) ending.abort()
       }
-      const wait = { signal: ending.signal, onProgress: call.onProgress, onUpdate, onLeftOpen: endStep }
+      const wait = { signal: ending.signal, onProgress: call.onProgress, onUpdate }
       // Once the node has the id, it knows better whether the caller has left or a connection has broken.
       const isAbandoned = (): boolean => left.aborted && (told === undefined || left.reason === WITHDRAWN)
       try {

@@ -24,7 +24,7 @@ export const agentStep = async (
       step: kind,
       signal,
       onId: (task) => void write({ task }),
-      onProgress: (message) => void (follows && write({ progress: { progress: ++progress, message } })),
+      onProgress: (message) => void write({ progress: { progress: ++progress, message } }),
       onUpdate: (task) => void (follows && writer.onUpdate(task)),
     },
     traceIn(envelope.headers),
