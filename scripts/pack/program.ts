@@ -39,8 +39,9 @@ import { enableCompileCache } from 'node:module'
 
 const { statSync, statfsSync } = process.getBuiltinModule('node:fs')
 const { uid } = statSync(import.meta.dirname)
-const { bavail, bsize } = statfsSync(import.meta.dirname)
-if (uid === (process.getuid?.() ?? uid) && bavail * bsize > 2 ** 25) enableCompileCache(\`\${import.meta.dirname}/../.cache\`)
+const hasRoom = ({ bavail, bsize }) => bavail * bsize > 2 ** 25
+if (uid === (process.getuid?.() ?? uid) && hasRoom(statfsSync(import.meta.dirname)))
+  enableCompileCache(\`\${import.meta.dirname}/../.cache\`)
 // Without a listener, SIGUSR1 opens Node's debugger in a process that holds keys.
 process.on('SIGUSR1', () => undefined)
 const { main } = await import('../dist/rollcall.js')

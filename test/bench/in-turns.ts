@@ -1,6 +1,7 @@
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createClusterKey } from '@rollcall/node'
 import { NodeProcess } from '../e2e/support/node-process.ts'
 import { withBundle } from './bundles.ts'
 import { besideRelease } from './ratios.ts'
@@ -30,8 +31,15 @@ export const inTurns = ({ argument: version, say }, goals, measure) =>
 /** Calls `work` with a node of this command. `work` prepares its data directory and starts it. */
 export const withLoneNode = async (program, settings, work) => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'rollcall-bench-run-'))
-  const node = new NodeProcess({ name: 'alone', dataDir: join(folder.path, 'data'), settings, join: [], program })
-  const figures = await work(node)
-  await node.kill()
-  return figures
+  const keyFile = join(folder.path, 'cluster.key')
+  await createClusterKey(keyFile)
+  const node = new NodeProcess({
+    name: 'alone',
+    dataDir: join(folder.path, 'data'),
+    settings: [...settings, `mesh.cluster_key_file=${keyFile}`],
+    join: [],
+    program,
+  })
+  // A node that has failed to start cannot be killed.
+  return await work(node).finally(() => Promise.allSettled([node.kill()]))
 }

@@ -11,6 +11,7 @@ import { mintToken } from '@rollcall/node'
 import type { Browser } from 'playwright-core'
 import { atBuiltDesk } from '../../packages/cli/test/command.ts'
 import { type BeatingAgent, SingleNodeAgent } from '../e2e/support/beating.ts'
+import { freePort } from '../e2e/support/free-port.ts'
 import { agentsNamed, registerAll, signRegistrations } from '../e2e/support/many-agents.ts'
 import { NativeSession } from '../e2e/support/native-agent.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
@@ -381,7 +382,7 @@ test('the nodes view lists an agent that is missing on a node that is full', { s
 })
 
 test('a node that cannot reach its cluster shows the reason, although it opens no stream', { skip }, async (t) => {
-  const lonely = await cluster.add({ join: ['/ip4/127.0.0.1/tcp/1/ws'] })
+  const lonely = await cluster.add({ join: [`/ip4/127.0.0.1/tcp/${await freePort()}/ws`] })
   errors.length = 0
   const page = await openPage('/')
   t.after(() => page.context().close())

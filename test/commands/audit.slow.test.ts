@@ -6,6 +6,7 @@ import { type AuditLink, auditKey, nextLink, putLink, readLinkRow } from '@rollc
 import { LevelStore } from '@rollcall/store-level'
 import { atBuiltDesk, type Desk, type Ended } from '../../packages/cli/test/command.ts'
 import { hasConverged } from '../e2e/support/cluster-view.ts'
+import { freePort } from '../e2e/support/free-port.ts'
 import { FAST } from '../e2e/support/node-process.ts'
 import { ReverseProxy } from '../e2e/support/reverse-proxy.ts'
 import { until } from '../e2e/support/wait.ts'
@@ -219,8 +220,9 @@ test('A1: without another node, the result is tail_unwitnessed, which is not ok'
 
 test('audit verify exits with 5 if the node is unreachable', () =>
   atBuiltDesk(async (desk) => {
-    const { code } = await verify(desk, '--node', 'http://127.0.0.1:1')
+    const nobody = `http://127.0.0.1:${await freePort()}`
+    const { code } = await verify(desk, '--node', nobody)
     assert.equal(code, 5)
     assert.equal((await verify(desk, '--node', 'ftp://127.0.0.1')).code, 2)
-    assert.equal((await verify(desk, '--node', 'http://127.0.0.1:1', '--all-nodes')).code, 2)
+    assert.equal((await verify(desk, '--node', nobody, '--all-nodes')).code, 2)
   }))

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
 import { hasConverged } from '../e2e/support/cluster-view.ts'
+import { freePort } from '../e2e/support/free-port.ts'
 import { FAST } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
@@ -76,7 +77,17 @@ test('a running node sends a backup without its key to holders of an admin token
       assert.equal((await desk.call(online)).code, 2)
       assert.equal((await desk.call([...online, '--token', 'rca_none'])).code, 4)
       assert.equal(
-        (await desk.call(['backup', file, '--online', '--token', 'x', '--registry', 'http://127.0.0.1:1'])).code,
+        (
+          await desk.call([
+            'backup',
+            file,
+            '--online',
+            '--token',
+            'x',
+            '--registry',
+            `http://127.0.0.1:${await freePort()}`,
+          ])
+        ).code,
         5,
       )
       const made = JSON.parse(await ok(desk, ...online, '--token', token, '--json'))

@@ -145,7 +145,7 @@ test('--all-nodes uses the given registry URLs for nodes whose public URL is unr
   atBuiltDesk((desk) =>
     withCluster(1, FAST, async (cluster) => {
       const first = cluster.node(0).url
-      const { url: second } = await cluster.add(['http.public_url=http://node-1.invalid:8080'])
+      const { url: second } = await cluster.add([`http.public_url=http://127.0.0.1:${await freePort()}`])
       await until(20_000, 'converged', () => hasConverged(first, 2))
       const without = await desk.call(['ls', '--all-nodes'], { ROLLCALL_REGISTRY_URL: first })
       assert.match(without.stdout, /^one node answered; no answer from node-1$/m)

@@ -172,6 +172,7 @@ test('--agents starts numbered agents beside the stopped shop, and fewer nodes t
   await numbered.shown(/^agent-2 ended unexpectedly/m)
   numbered.child.kill('SIGINT')
   await numbered.ended
+  assert.deepEqual(pidsIn(numbered.seen.text).filter(isRunning), [])
 })
 
 test('the next start lists no numbered agent, not even a killed one; a killed instance is suspect; a killed node is reported and makes the exit code 1', async () => {

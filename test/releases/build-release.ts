@@ -1,7 +1,7 @@
 /** Builds an earlier release from the history of this repository. */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { existsSync, globSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { repoRoot } from '../../scripts/repo.ts'
@@ -50,7 +50,11 @@ const isRunning = (pid: number): boolean => {
 
 /** Returns true while another process builds `folder`. The name of a draft contains the pid of its builder. */
 const isBeingBuilt = (folder: string): boolean =>
-  globSync(`${basename(folder)}.*`, { cwd: dirname(folder) }).some((name) => isRunning(Number(name.split('.')[1])))
+  globSync(`${basename(folder)}.*`, { cwd: dirname(folder) }).some((name) => {
+    // The pid of an old draft may belong to another process by now.
+    const madeMs = statSync(join(dirname(folder), name), { throwIfNoEntry: false })?.birthtimeMs ?? 0
+    return Date.now() - madeMs < BUILD_MS / 2 && isRunning(Number(name.split('.')[1]))
+  })
 
 /** Returns the bundled command of the latest release. It is built once for all test files and later runs. */
 export const builtRelease = async (): Promise<string> => {

@@ -18,9 +18,6 @@ systemClock.schedule = (ms, done) => {
   waits.add(done)
   return () => waits.delete(done)
 }
-atEnd(() => {
-  systemClock.schedule = schedule
-})
 const endWaits = () => {
   for (const done of [...waits]) done()
 }

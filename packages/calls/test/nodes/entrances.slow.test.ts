@@ -1,6 +1,6 @@
 /**
  * Each entrance on real sockets, with real processes as servers. The folder `memory` has the details of rules, approval and sessions,
- * and `relay/calls.test.ts` has the relay.
+ * and `relay/calls.slow.test.ts` has the relay.
  */
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
