@@ -212,6 +212,12 @@ describe('registry', () => {
       assert.deepEqual([unknown.code, /no context work; saved contexts: home\./.test(unknown.stderr)], [2, true])
     }))
 
+  test('that is unreachable is named as that of a context, if it is one', () =>
+    atDesk(async (desk) => {
+      await desk.call(['context', 'add', 'prod', await nowhere()])
+      assert.match((await desk.call(['ls', '--context', 'prod'])).stderr, /uses the context prod.*--registry/)
+    }))
+
   test('that is unreachable exits with 5, as text and as JSON', () =>
     atDesk(async (desk) => {
       const registry = await nowhere()

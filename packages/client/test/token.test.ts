@@ -24,3 +24,9 @@ test('the time that a token takes does not count against the node', async () => 
   }
   assert.equal(await sentWith(slow, clock), 'Bearer renewed')
 })
+
+test('an empty token is named as the cause', () =>
+  assert.rejects(
+    sentWith(async () => ' '),
+    /it is empty/,
+  ))

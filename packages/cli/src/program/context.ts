@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ClientOptions, RollcallClient, Team } from '@rollcall/client'
+import { type ClientOptions, RollcallClient, type RollcallError, Team } from '@rollcall/client'
 import { findNodeToken, type KeyPair, nativeSigner, parsePath, readKeyFile, tokenTextOf } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
 import { latestTokenIn, tokensIn } from '../credentials/token-text.ts'
@@ -78,7 +78,7 @@ export class Context {
   readonly #warned = new Set<string>()
   #proof: Pick<ClientOptions, 'fetch'> = {}
   #login: Login | undefined
-  #saved: { readonly cluster: SavedCluster | undefined } | undefined
+  #saved: { readonly cluster: SavedCluster | undefined; readonly name: string | undefined } | undefined
   #inUrl: { readonly token: string | undefined } | undefined
 
   constructor(options: CommonOptions, io: Streams) {
@@ -97,7 +97,7 @@ export class Context {
   get registries(): ChosenRegistries {
     const chosen = chooseRegistries(this.#options, this.environment)
     if (this.#saved === undefined) {
-      this.#saved = { cluster: savedClusterOf(this.environment, chosen) }
+      this.#saved = { cluster: savedClusterOf(this.environment, chosen), name: chosen.context }
       // No request comes before this choice.
       if (this.#saved.cluster?.ca !== undefined) trustCa(this.#saved.cluster.ca)
     }
@@ -185,6 +185,13 @@ export class Context {
   /** Adds a proof of the cluster key to the requests of all later clients. */
   prove(key: Signer): void {
     this.#proof = { fetch: provingFetch(key, () => this.nowMs()) }
+  }
+
+  /** A saved context is easy to forget, as when `rollcall dev` runs after `cluster init`. */
+  remedyFor({ code }: RollcallError): string | undefined {
+    if (code !== 'unreachable') return this.loginRemedy
+    const name = this.#saved?.name
+    return name && `This command uses the context ${name}. Check that its nodes run, or name others with --registry.`
   }
 
   get hasKeyOption(): boolean {

@@ -111,11 +111,11 @@ const hintOnUrl = ({ code, http, registry = '' }: RollcallError): string =>
     : ''
 
 /** Returns advice where that of the error code would mislead. */
-const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): string | undefined => {
+const ownRemedy = (error: RollcallError, ofUser: string | undefined): string | undefined => {
   if (isUnknownRoute(error)) return UPGRADE
   if (error.details?.foreign_key === true)
     return 'Check --registry, and that --data names the folder with its cluster.key.'
-  if (error.code === 'unauthenticated') return loginRemedy
+  if (error.code === 'unauthenticated' || error.code === 'unreachable') return ofUser
   if (error.details?.mode === 'edge') return 'Name one with --registry.'
   if (error.details?.scope !== 'admin') return undefined
   return `Use the token or login of an admin${error.details.or_team === true ? ', or one that may register for that team' : ''}.`
@@ -123,16 +123,16 @@ const ownRemedy = (error: RollcallError, loginRemedy: string | undefined): strin
 
 /**
  * Converts an error to a report. Returns `isPrinted: true` if commander already printed it, as for help and version.
- * @param loginRemedy replaces the advice to send a token.
+ * @param ofUser advice that follows from the user's login or context. It replaces that for `unauthenticated` and `unreachable`.
  */
 export const reportOf = (
   error: unknown,
-  loginRemedy?: string,
+  ofUser?: string,
   changes?: ChangesSoFar,
 ): Report | { readonly exit: number; readonly isPrinted: true } => {
   if (error instanceof CommanderError) return { exit: error.exitCode === 0 ? EXIT.ok : EXIT.usage, isPrinted: true }
   if (error instanceof OutputError && error.isHarmless) return { exit: EXIT.ok, isPrinted: true }
-  const report = reportOfCause(error, loginRemedy)
+  const report = reportOfCause(error, ofUser)
   if (changes === undefined) return report
   const { made, unsure, advice } = changes
   const deeds = [made.length > 0 && listed(made), unsure.length > 0 && `may have ${listed(unsure)}`].filter(Boolean)
@@ -153,7 +153,7 @@ const LISTED_MAX = 8
 const listed = (texts: readonly string[]): string =>
   texts.slice(0, LISTED_MAX).join(', ') + (texts.length > LISTED_MAX ? ` and ${texts.length - LISTED_MAX} more` : '')
 
-const reportOfCause = (error: unknown, loginRemedy: string | undefined): Report => {
+const reportOfCause = (error: unknown, ofUser: string | undefined): Report => {
   if (error instanceof UsageError) return { exit: EXIT.usage, error: 'usage', message: error.message }
   if (error instanceof AmbiguousError) {
     return { exit: EXIT.usage, error: 'ambiguous', message: error.message, candidates: error.candidates }
@@ -174,7 +174,7 @@ const reportOfCause = (error: unknown, loginRemedy: string | undefined): Report 
       exit,
       error: error.code,
       message: error.message,
-      remedy: hintOnUrl(error) + (ownRemedy(error, loginRemedy) ?? remedy),
+      remedy: hintOnUrl(error) + (ownRemedy(error, ofUser) ?? remedy),
       ...(error.requestId === undefined ? {} : { request_id: error.requestId }),
       ...(error.registry === undefined ? {} : { registry: error.registry }),
     }

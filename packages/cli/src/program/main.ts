@@ -67,7 +67,11 @@ export const runCommand = async (
   )
   /** Reports the failure, and returns the exit code. */
   const fail = (error: unknown): number => {
-    const report = reportOf(error, error instanceof RollcallError ? context?.loginRemedy : undefined, changes.soFar)
+    const report = reportOf(
+      error,
+      error instanceof RollcallError ? context?.remedyFor(error) : undefined,
+      changes.soFar,
+    )
     if (!('isPrinted' in report)) {
       const asJson = program.opts<{ json?: boolean }>().json === true
       const lines = asJson ? [jsonReport(report)] : [reportText(report), ...candidateLines(report)].map(terminalLine)

@@ -31,5 +31,6 @@ export const textOfToken = async (token: Token, url?: string): Promise<string | 
   }
   // The error of `Headers` would quote the token.
   if (/^[!-~]+$/.test(text)) return text
-  throw new RollcallError('unauthenticated', 'invalid token: expected one word of ASCII characters')
+  const fault = text === '' ? 'it is empty' : 'expected one word of ASCII characters'
+  throw new RollcallError('unauthenticated', `invalid token: ${fault}`)
 }

@@ -20,6 +20,6 @@ export const requireClusterKey = async (config: Config): Promise<ClusterKey> => 
     )
   if (cluster !== undefined) return cluster
   throw new ClusterKeyError(
-    `no cluster key at ${file.path}. Run this command on the machine that created the cluster, and pass --data DIR, the folder with its cluster.key, or --config FILE if the configuration names the key.`,
+    `no cluster key at ${file.path}. Run this command on the machine that created the cluster, and pass --data DIR, the folder with its cluster.key, or --config FILE if the configuration names the key. If you do not operate the cluster, ask its operator.`,
   )
 }
