@@ -1,4 +1,4 @@
-"""Looks up an invoice with a tool, and has an agent write a report on it. Nodes may stop meanwhile."""
+"""Lists products with a tool, and has an agent write a report on them. Nodes may stop meanwhile."""
 
 import asyncio
 import os
@@ -9,12 +9,12 @@ import rollcall
 async def main() -> None:
     nodes = os.environ["ROLLCALL_REGISTRY_URL"]  # one URL, or several with commas
     async with rollcall.AsyncClient(nodes, token=os.environ["ROLLCALL_TOKEN"]) as rc:
-        tools = await rc.find_tools("look up an invoice")
+        tools = await rc.find_tools("list all products")
         if not tools or tools[0].weak:
-            raise SystemExit("no tool looks up invoices")
-        invoice = await rc.call(tools[0].id, {"id": 7})
+            raise SystemExit("no tool lists products")
+        products = await rc.call(tools[0].id, {})
 
-        task = await rc.start_task("payments/researcher", f"Write a report on {invoice.text}")
+        task = await rc.start_task("payments/researcher", f"Write a report on {products.text}")
         async for event in task.events():
             match event:
                 case rollcall.Chunk(text):

@@ -1,4 +1,4 @@
-// Looks up an invoice with a tool, and has an agent write a report on it. Nodes may stop meanwhile.
+// Lists products with a tool, and has an agent write a report on them. Nodes may stop meanwhile.
 import { createInterface } from 'node:readline/promises'
 import { RollcallClient } from 'rollcall/client'
 
@@ -6,11 +6,11 @@ import { RollcallClient } from 'rollcall/client'
 const { ROLLCALL_REGISTRY_URL: nodes = '', ROLLCALL_TOKEN: token = '' } = process.env
 const rc = new RollcallClient({ registries: [nodes], token })
 
-const [tool] = await rc.findTools('look up an invoice')
-if (tool === undefined || tool.weak) throw new Error('no tool looks up invoices')
-const invoice = await rc.call(tool.id, { id: 7 })
+const [tool] = await rc.findTools('list all products')
+if (tool === undefined || tool.weak) throw new Error('no tool lists products')
+const products = await rc.call(tool.id, {})
 
-const task = await rc.startTask('payments/researcher', `Write a report on ${invoice.text}`)
+const task = await rc.startTask('payments/researcher', `Write a report on ${products.text}`)
 for await (const event of task.events()) {
   if (event.type === 'chunk') process.stdout.write(event.text)
   if (event.type === 'question') {

@@ -27,12 +27,12 @@ const author = await startAuthor(pen.next, 6)
 const ledger = await startLedger()
 atEnd(author.close)
 atEnd(ledger.close)
-ledger.tools.push(toolOf('get_invoice', 'Looks up an invoice.'))
+ledger.tools.push(toolOf('list_products', 'Lists all products.'))
 await watch([
   { name: 'ledger', url: ledger.url, callable: true },
   { name: 'researcher', url: author.url, callable: true },
 ])
-await callable('ledger:get_invoice')
+await callable('ledger:list_products')
 await callable('researcher:report')
 
 const PROGRAMS = {
@@ -47,10 +47,10 @@ for (const [file, runner] of Object.entries(PROGRAMS))
     await copyFile(join(repoRoot, 'docs/examples', file), join(folder, file))
     assert.ok((await readFile(join(folder, file), 'utf8')).trimEnd().split('\n').length <= 30)
     const first = await cluster.start(`first-${file.at(-1)}`, SETTINGS)
-    await callable('ledger:get_invoice', first)
+    await callable('ledger:list_products', first)
     await callable('researcher:report', first)
-    ledger.answer = () => ({ content: [{ type: 'text', text: `invoice of ${file}` }] })
-    const title = `Write a report on invoice of ${file}`
+    ledger.answer = () => ({ content: [{ type: 'text', text: `products of ${file}` }] })
+    const title = `Write a report on products of ${file}`
     const env = {
       ROLLCALL_REGISTRY_URL: `${first.url},${b.url}`,
       ROLLCALL_TOKEN: support,
@@ -70,7 +70,7 @@ for (const [file, runner] of Object.entries(PROGRAMS))
 
     const stdout = `${title} a1 a2 \nWhich year? 2027 b1 b2 \nResult: ${title} a1 a2 2027 b1 b2 \n`
     assert.deepEqual(await running.ended, { code: 0, stdout, stderr: '' })
-    assert.equal(ledger.ran.at(-1).name, 'get_invoice')
+    assert.equal(ledger.ran.at(-1).name, 'list_products')
     assert.deepEqual([author.runsOf(title).length, author.canceled], [2, []])
   })
 
