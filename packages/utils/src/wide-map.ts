@@ -51,16 +51,17 @@ export class WideMap<Key extends string | number, Value> {
     return wasPresent
   }
 
+  // An iterator for each empty part would be most of the work in a small map.
   *[Symbol.iterator](): Generator<readonly [Key, Value]> {
-    for (const part of this.#parts) yield* part
+    for (const part of this.#parts) if (part.size > 0) yield* part
   }
 
   *keys(): Generator<Key> {
-    for (const part of this.#parts) yield* part.keys()
+    for (const part of this.#parts) if (part.size > 0) yield* part.keys()
   }
 
   *values(): Generator<Value> {
-    for (const part of this.#parts) yield* part.values()
+    for (const part of this.#parts) if (part.size > 0) yield* part.values()
   }
 
   /** Returns the part with all keys for which `partOf` returns this number. It may contain others. */

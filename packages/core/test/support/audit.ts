@@ -12,21 +12,23 @@ import { referenceDigest } from './reference-digest.ts'
 
 /** Throws if derived state does not match the entries. Valid between any two steps. */
 export const audit = (state: RegistryState): void => {
-  auditDigest(state)
-  auditCounts(state)
-  auditNames(state)
-  auditClaims(state)
-  auditOwned(state)
-  for (const [id, entity] of state.entities) auditHolding(state, id, entity)
-  auditLeases(state)
+  const byId = [...state.entities]
+  const entities = byId.map(([, entity]) => entity)
+  auditDigest(state, entities)
+  auditCounts(state, entities)
+  auditNames(state, entities)
+  auditClaims(state, entities)
+  auditOwned(state, entities)
+  for (const [id, entity] of byId) auditHolding(state, id, entity)
+  auditLeases(state, entities)
   auditMembers(state)
 }
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-const auditDigest = (state: RegistryState): void => {
+const auditDigest = (state: RegistryState, entities: readonly EntityState[]): void => {
   const hashes: Uint8Array[] = []
-  for (const { entry, item } of state.entities.values()) {
+  for (const { entry, item } of entities) {
     const fresh = itemOf(entry)
     assert.equal(hex(item.hash), hex(fresh.hash), `item of ${entry.id}`)
     assert.equal(item.timeMs, fresh.timeMs, `item time of ${entry.id}`)
@@ -35,13 +37,13 @@ const auditDigest = (state: RegistryState): void => {
   assert.equal(state.items.count, hashes.length, 'count of the digest')
   assert.equal(hex(state.items.fingerprint()), referenceDigest(hashes), 'digest')
   const listed = [...state.items.range({ lower: undefined, upper: undefined })]
-  const held = [...state.entities.values()].map(({ item }) => item).sort(compareKeys)
+  const held = entities.map(({ item }) => item).sort(compareKeys)
   assert.ok(listed.length === held.length && listed.every((item, i) => item === held[i]), 'items are not in sync order')
 }
 
-const auditCounts = (state: RegistryState): void => {
+const auditCounts = (state: RegistryState, entities: readonly EntityState[]): void => {
   const counts: Record<Shown, number> = { active: 0, inactive: 0, developer: 0, service: 0, tombstone: 0 }
-  for (const { shown } of state.entities.values()) counts[shown]++
+  for (const { shown } of entities) counts[shown]++
   const { active, inactive, developer, tombstone } = counts
   assert.equal(state.developers, developer, 'live developers')
   assert.deepEqual(state.counts, { active, inactive, tombstones: tombstone }, 'counts')
@@ -53,9 +55,9 @@ const bearerKey = ({ profile }: EntityRecord): string | undefined =>
 const isEarlier = (a: EntityRecord, b: EntityRecord): boolean =>
   a.nameClaimMs < b.nameClaimMs || (a.nameClaimMs === b.nameClaimMs && a.id < b.id)
 
-const auditNames = (state: RegistryState): void => {
+const auditNames = (state: RegistryState, entities: readonly EntityState[]): void => {
   const holders = new Map<string, EntityRecord>()
-  const records = [...state.entities.values()].flatMap(({ entry }) => (entry.kind === 'record' ? [entry] : []))
+  const records = entities.flatMap(({ entry }) => (entry.kind === 'record' ? [entry] : []))
   for (const record of records) {
     const key = bearerKey(record)
     const holder = key === undefined ? undefined : holders.get(key)
@@ -72,10 +74,8 @@ const auditNames = (state: RegistryState): void => {
 }
 
 /** The holder of each claim must be the live record with the earliest claim (N1). */
-const auditClaims = (state: RegistryState): void => {
-  const claims = [...state.entities.values()].flatMap(({ entry }) =>
-    claimsOf(entry).map((claim) => ({ id: entry.id, ...claim })),
-  )
+const auditClaims = (state: RegistryState, entities: readonly EntityState[]): void => {
+  const claims = entities.flatMap(({ entry }) => claimsOf(entry).map((claim) => ({ id: entry.id, ...claim })))
   for (const { key } of claims) {
     const claimants = claims.filter((claim) => claim.key === key)
     claimants.sort((a, b) => a.timeMs - b.timeMs || (a.id < b.id ? -1 : 1))
@@ -85,16 +85,16 @@ const auditClaims = (state: RegistryState): void => {
 }
 
 /** Checks the index of developers against the proofs in live entities (N2). */
-const auditOwned = (state: RegistryState): void => {
+const auditOwned = (state: RegistryState, entities: readonly EntityState[]): void => {
   const owned = new Map<DeveloperId, EntityId[]>()
-  for (const { entry } of state.entities.values()) {
+  for (const { entry } of entities) {
     const proof = entry.kind === 'record' ? entry.profile.developerProof : undefined
     if (proof === undefined) continue
     const id = developerIdOfProof(proof)
     owned.set(id, [...(owned.get(id) ?? []), entry.id])
   }
   for (const [id, ids] of owned) assert.deepEqual([...state.owned.entities(id)].sort(), ids.sort(), `owned by ${id}`)
-  for (const { entry } of state.entities.values()) {
+  for (const { entry } of entities) {
     if (!isDeveloperId(entry.id)) continue
     if (!owned.has(entry.id))
       assert.equal(state.owned.entities(entry.id).size, 0, 'a developer without entities must not be in the index')
@@ -114,9 +114,12 @@ const auditHolding = (state: RegistryState, id: EntityId, entity: EntityState): 
 }
 
 /** Every active entity must have a lease or a deadline, and no other entity may have one (L4, L5). */
-const auditLeases = (state: RegistryState): void => {
+const auditLeases = (state: RegistryState, entities: readonly EntityState[]): void => {
   let [leases, deadlines] = [0, 0]
-  for (const [id, { live }] of state.entities) {
+  for (const {
+    entry: { id },
+    live,
+  } of entities) {
     const [isLeased, isDue] = [state.leases.has(id), state.deadlines.deadlineMs(id) !== undefined]
     assert.equal(isLeased || isDue, live.active, `${id} is ${live.active ? '' : 'not '}active`)
     leases += Number(isLeased)
