@@ -85,7 +85,7 @@ async function bundleProgram(): Promise<void> {
 }
 
 /**
- * Runs two files at a time. While both wait for real processes, a third lane computes in the background. After that, two
+ * Runs two files at a time. A third lane computes in the background, and so uses the time in which they wait. After that, two
  * more lanes take short files whenever a processor is idle.
  */
 async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean): Promise<FileResult[]> {
@@ -109,7 +109,7 @@ async function runFiles(files: string[], withPassed: boolean, isOneLane: boolean
   }
   const nextPure = (): string | undefined => {
     const index = queue.findIndex(isPure)
-    return index >= 0 && queue.some(startsProcesses) ? queue.splice(index, 1)[0] : undefined
+    return index >= 0 ? queue.splice(index, 1)[0] : undefined
   }
   const background: Lane = {
     next: nextPure,
