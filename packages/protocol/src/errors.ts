@@ -257,7 +257,7 @@ export const ERRORS = {
     http: 502,
     exit: 5,
     retryable: false,
-    meaning: 'A relayed call broke after the request was sent. The agent may have run it.',
+    meaning: 'The call broke off after it was sent. The server may have run it.',
     remedy: 'Repeat the call only if running it twice does no harm.',
   },
   ambiguous: {
