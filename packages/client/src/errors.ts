@@ -38,7 +38,7 @@ export interface RollcallErrorInit {
   /** Registry that received the request. */
   readonly registry?: string | undefined
   readonly details?: JsonObject | undefined
-  /** Value of the Retry-After header in milliseconds. */
+  /** The wait that the node asks for, as in the header Retry-After, in milliseconds. */
   readonly retryAfterMs?: number | undefined
   readonly mayHaveWritten?: boolean | undefined
   readonly ran?: 'no' | 'maybe' | undefined

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ERRORS, type ErrorCode } from '@rollcall/protocol'
 import { errorOfAnswer, type FailedAnswer } from '../src/errors.ts'
+import { RollcallClient } from '../src/index.ts'
 
 const answer = (status: number, body: string, extra: Partial<FailedAnswer> = {}): FailedAnswer => ({
   status,
@@ -51,4 +52,11 @@ test('Retry-After is in seconds', () => {
   const error = errorOfAnswer(answer(429, '', { retryAfter: '7' }))
   assert.equal(error.retryAfterMs, 7_000)
   assert.equal(errorOfAnswer(answer(429, '', { retryAfter: 'Fri, 01 Jan 2027' })).retryAfterMs, undefined)
+})
+
+test('an error in a stream tells how long to wait, like a refusal with Retry-After', async () => {
+  const line = { error: 'rate_limited', message: 'later', details: { retry_after_seconds: 30 }, ran: 'no' }
+  const fetch = async () => new Response(`${JSON.stringify(line)}\n`)
+  const client = new RollcallClient({ registries: ['http://a'], fetch })
+  await assert.rejects(client.call('ledger:sum'), { code: 'rate_limited', retryAfterMs: 30_000 })
 })

@@ -167,7 +167,9 @@ export const unprintedAdvice = (id: string): string =>
 /** Returns what a person must know about a new token beyond its scopes. */
 export const notesOn = ({ tools, parent, key_file: keyFile }: Minted): readonly string[] => [
   ...(tools === undefined ? [] : [`it is limited to ${tools}`]),
-  ...(parent === undefined ? [] : [`it stops working when its parent ${parent} expires or is revoked`]),
+  ...(parent === undefined
+    ? []
+    : [`it stops working when its parent ${parent} is revoked, or expires without being replaced`]),
   ...(keyFile === undefined
     ? []
     : [

@@ -151,5 +151,13 @@ const lineOf = (text: string, { headers }: Response, registry: string): Line => 
   const failure = callFailureIn(value)
   if (failure === undefined) return { text, value }
   const [{ code, message, details, ran }, requestId] = [failure, headers.get('x-request-id') ?? undefined]
-  throw new RollcallError(code, message, { registry, requestId, details: details as JsonObject | undefined, ran })
+  const seconds = details?.retry_after_seconds
+  throw new RollcallError(code, message, {
+    registry,
+    requestId,
+    details: details as JsonObject | undefined,
+    ran,
+    // The headers of a stream are sent before its error is known.
+    retryAfterMs: typeof seconds === 'number' ? seconds * 1_000 : undefined,
+  })
 }
