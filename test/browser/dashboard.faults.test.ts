@@ -382,13 +382,14 @@ test('the nodes view lists an agent that is missing on a node that is full', { s
 })
 
 test('a node that cannot reach its cluster shows the reason, although it opens no stream', { skip }, async (t) => {
-  const lonely = await cluster.add({ join: [`/ip4/127.0.0.1/tcp/${await freePort()}/ws`] })
+  const nobody = `/ip4/127.0.0.1/tcp/${await freePort()}/ws`
+  const lonely = await cluster.add({ join: [nobody] })
   errors.length = 0
   const page = await openPage('/')
   t.after(() => page.context().close())
   await page.goto(lonely.url)
   await headline(page, 'This node is joining its cluster.')
-  await page.getByText(/^cannot reach \/ip4\/127\.0\.0\.1\/tcp\/1\/ws: .*ECONNREFUSED/).waitFor()
+  await page.getByText(new RegExp(`^cannot reach ${nobody}: .*ECONNREFUSED`)).waitFor()
   assert.deepEqual(
     errors.filter((text) => !/503.*\/v1\/events/.test(text)),
     [],
