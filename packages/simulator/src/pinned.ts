@@ -67,5 +67,5 @@ export const PINNED: readonly Pinned[] = [
   { seed: '5632281', found: 'the checker expected a tombstone that its node had removed as from the future (C7a)' },
   { seed: '3544165', found: 'the checker missed a jump of the clock just before a false report of silence (L6, C5)' },
   { seed: '9525063', found: 'the checker missed a beat that counted while it waited for a failing disk (L2, L7)' },
-  { seed: '270109018', found: 'the checker expected a node to fetch a purged tombstone from the future (T6, C7a)' },
+  { seed: '270109018', found: 'the checkers expected a node to fetch a purged tombstone from the future (T6, C7a)' },
 ]

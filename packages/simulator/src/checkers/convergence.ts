@@ -1,12 +1,12 @@
 import { newestOperationMs, type RegistryState, standing } from '@rollcall/core'
-import { base16, type EntityId, type Entry, entryBytes } from '@rollcall/protocol'
+import { base16, type Entry, entryBytes } from '@rollcall/protocol'
 import type { Runtime } from '@rollcall/runtime'
-import { allDormantOn, dormantOn, entryOn } from '../node/entries.ts'
+import { allDormantOn, entryOn } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import { HANDLES, NAMES } from '../workload/developer-workload.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
-import { isAhead } from './no-resurrection.ts'
+import { isAhead, isPurgedAhead } from './no-resurrection.ts'
 
 /** Number of sync rounds after the fault phase within which all nodes must converge. */
 const ROUNDS = 4
@@ -78,7 +78,7 @@ class Convergence implements Checker {
     const states = this.#states()
     const ids = states.flatMap(([node, state]) => [...state.entities.keys(), ...allDormantOn(node).map(({ id }) => id)])
     for (const id of new Set(ids)) {
-      if (states.some(([node]) => isPurgedAhead(node, id))) continue
+      if (isPurgedAhead(this.#world.nodes, id)) continue
       const entries = states.map(([node]) => entryOn(node, id))
       if (new Set(entries.map((entry) => entry && base16(entryBytes(entry)))).size > 1)
         return `the nodes differ in ${this.#world.trace.of(id)}: ${entries.map(describe).join('; ')}`
@@ -117,12 +117,6 @@ class Convergence implements Checker {
     }
     return undefined
   }
-}
-
-/** Nodes whose clocks were all far ahead have dated and purged it. The others take it only when its time has come (T6). */
-const isPurgedAhead = (node: SimNode, id: EntityId): boolean => {
-  const dormant = dormantOn(node, id)
-  return dormant !== undefined && isAhead(node, dormant.deregisteredAtMs)
 }
 
 const holdsFuture = (node: SimNode): boolean => {

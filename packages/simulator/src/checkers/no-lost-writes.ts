@@ -3,6 +3,7 @@ import { entryOn, entryOnDisk } from '../node/entries.ts'
 import type { SimNode } from '../node/sim-node.ts'
 import type { World } from '../world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
+import { isPurgedAhead } from './no-resurrection.ts'
 
 /**
  * Checks that every acknowledged operation survives on the disk of the node that acknowledged it. It must finally reach every node
@@ -31,7 +32,7 @@ class NoLostWrites implements Checker {
     for (const [id, operations] of this.#world.ledger.operations()) {
       for (const [i, operation] of operations.entries()) {
         this.#checkOrder(operations[i - 1], operation)
-        if (operation.isExempt) continue
+        if (operation.isExempt || isPurgedAhead(this.#world.nodes, id)) continue
         const without = this.#world.nodes.find((node) => !contains(entryOn(node, id), operation))
         if (without !== undefined) this.#fail(operation, `is missing on ${without.name} after recovery`)
       }

@@ -94,6 +94,10 @@ export const isAhead = (node: SimNode, timeMs: number): boolean => {
   return state !== undefined && timeMs > node.machine.wallMs() + state.settings.skewMs
 }
 
+/** Nodes whose clocks were all far ahead have dated and purged its tombstone. The others take it only when its time has come (T6). */
+export const isPurgedAhead = (nodes: readonly SimNode[], id: EntityId): boolean =>
+  nodes.some((node) => isAhead(node, dormantOn(node, id)?.deregisteredAtMs ?? 0))
+
 export const noResurrection: CheckerKind = {
   name: 'no-resurrection',
   rule: 'T2, T5, M1: a deregistered entity never reappears on a node that deregistered it, nor on any node after recovery.',
