@@ -63,6 +63,11 @@ export interface CallToolOptions extends TaskOptions {
 }
 
 const TASK_PATIENCE_MS = 300_000
+/**
+ * A program may start more tasks at once than a node or a watcher takes calls. And once an edge node has begun to pass on a
+ * stream, it cannot move to another full node if that one is stopping.
+ */
+const START_AGAIN: ReadonlySet<string> = new Set(['rate_limited', 'overloaded', 'node_not_ready'])
 
 export class CallClient {
   protected readonly io: {
@@ -148,13 +153,7 @@ export class CallClient {
         const begun = await sendMessage(this.#tasks.transport, '/v1/tasks', { id: target }, input, options)
         return new Task(this.#tasks, target, begun)
       } catch (error) {
-        // A program may start more tasks at once than a node or a watcher takes calls.
-        if (
-          !(error instanceof RollcallError) ||
-          !['rate_limited', 'overloaded'].includes(error.code) ||
-          error.ran !== 'no'
-        )
-          throw error
+        if (!(error instanceof RollcallError) || !START_AGAIN.has(error.code) || error.ran !== 'no') throw error
         await patience.outlast(error, options.signal)
       }
     }
