@@ -7,7 +7,7 @@ import { repoRoot } from './repo.ts'
 import type { FileResult, Outcome } from './test-totals.ts'
 
 /** Message of test-reporter.mjs. `ended` follows each top-level test or suite; `cpuMs` counts from the start of the process. */
-type Report = Outcome | { kind: 'ended'; title: string; cpuMs: number; memoryBytes: number }
+type Report = Outcome | { kind: 'ended'; title: string; cpuMs: number; heapBytes: number }
 
 /** Takes files from a queue that it may share with other lanes, and runs one at a time. */
 export type Lane = {
@@ -23,8 +23,11 @@ export const sources = ['--conditions=@rollcall/source']
 
 const reporter = new URL('./test-reporter.mjs', import.meta.url)
 const worker = fileURLToPath(new URL('./test-worker.mjs', import.meta.url))
-/** Imported files are never freed, so a process that has grown beyond this size is replaced. */
-const MEMORY_MAX_BYTES = 1_000_000_000
+/**
+ * Imported files and their fixtures are never freed, so a process whose heap has grown beyond this size is replaced. Each full
+ * garbage collection walks that heap, which makes a test that creates many search indexes ten times as slow.
+ */
+const HEAP_MAX_BYTES = 230_000_000
 const EXIT_TIMEOUT_MS = 90_000
 const KILL_DELAY_MS = 5_000
 /** With a developer's own settings, such as ROLLCALL_REGISTRY_URL, the commands of a test would reach that person's cluster. */
@@ -82,7 +85,7 @@ class TestProcess {
         this.#cpuMs = report.cpuMs
         this.#isComplete ||= report.title === ''
         // A failed test may have left timers, mocks or servers behind.
-        if (this.#hasFailedTest || report.memoryBytes > MEMORY_MAX_BYTES) this.isReusable = false
+        if (this.#hasFailedTest || report.heapBytes > HEAP_MAX_BYTES) this.isReusable = false
         if (until === 'suite' && report.title === path && !child.killed) finish()
       }
       const onClose = (code: number | null, signal: string | null): void => {

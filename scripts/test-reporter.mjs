@@ -39,8 +39,8 @@ export default async function* report(events) {
     const result = reportOf(data)
     if (result !== undefined) process.send(result)
     if (data.nesting === 0)
-      process.send({ kind: 'ended', title: data.name, cpuMs: cpuMs(), memoryBytes: process.memoryUsage.rss() })
+      process.send({ kind: 'ended', title: data.name, cpuMs: cpuMs(), heapBytes: process.memoryUsage().heapUsed })
   }
-  process.send({ kind: 'ended', title: '', cpuMs: cpuMs(), memoryBytes: 0 })
+  process.send({ kind: 'ended', title: '', cpuMs: cpuMs(), heapBytes: 0 })
   yield ''
 }

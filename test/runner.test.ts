@@ -52,6 +52,14 @@ test('files of one group share a process, but not their hooks or the state of th
   assert.deepEqual(lines, ['tests: 5 passed, 0 failed, 0 skipped'])
 })
 
+test('a shared process is replaced once its files have left a large heap behind', async () => {
+  const lines = await linesOf({
+    large: `test('a', () => { globalThis.kept = Array.from({ length: 32 }, () => Array(1e6).fill(0.5)) })`,
+    next: `test('b', () => assert.equal(typeof globalThis.kept, 'undefined'))`,
+  })
+  assert.deepEqual(lines, ['tests: 2 passed, 0 failed, 0 skipped'])
+})
+
 test("tests do not inherit a developer's own settings", async (t) => {
   const own = { ROLLCALL_REGISTRY_URL: 'http://own.invalid', ZYND_HOME: 'own', ROLLCALL_TEST_OPTION: 'kept' }
   Object.assign(process.env, own)
