@@ -44,8 +44,18 @@ const everywhere = (agent: ZyndAgent, status: unknown): Promise<unknown> =>
     (await Promise.all(urls().map((url) => agent.status(url)))).every((one) => one === status),
   )
 
+/** On a busy machine, a node can take a late status for a wrong clock, and then applies nothing for a moment. */
+const whenReady = async <T>(send: () => Promise<T>, errorOf: (answer: T) => unknown): Promise<T> => {
+  const isTaken = (answer: T): boolean => !['node_not_ready', 'storage_unavailable'].includes(String(errorOf(answer)))
+  const { value } = await until(30 * SECOND, 'a node that is ready', async () => {
+    const answer = await send()
+    return isTaken(answer) && answer
+  })
+  return value
+}
+
 /** Sends a native operation and records it for the replay. */
-const operation = (url: string, agent: ZyndAgent, kind: 'register' | 'update' | 'deregister'): Promise<Reply> => {
+const sendOperation = (url: string, agent: ZyndAgent, kind: 'register' | 'update' | 'deregister'): Promise<Reply> => {
   const about = kind === 'register' ? nativeProfile(agent) : { entity_id: agent.id }
   const body = nativeOperation(agent, kind, {
     body: { ...about, ...(kind === 'update' ? { summary: 'Changed.' } : {}) },
@@ -56,14 +66,30 @@ const operation = (url: string, agent: ZyndAgent, kind: 'register' | 'update' | 
   return call(url + path, { method, body })
 }
 
+const operation: typeof sendOperation = (...args) =>
+  whenReady(
+    () => sendOperation(...args),
+    ({ body }) => body.error,
+  )
+
 /** Sends a beat to a node and records it for the replay. */
-const beat = async (url: string, agent: ZyndAgent): Promise<void> => {
+const sendBeat = async (url: string, agent: ZyndAgent) => {
   const session = await NativeSession.open(url, [agent])
   const frame = session.frame(agent)
   beats.push({ id: agent.id, frame })
   session.socket.send(frame)
-  assert.equal((await session.socket.nextOf('ack')).status, 'active')
+  let answer = await session.socket.next()
+  while (answer.type !== 'ack' && answer.type !== 'error') answer = await session.socket.next()
   await session.socket.close()
+  return answer
+}
+
+const beat = async (url: string, agent: ZyndAgent): Promise<void> => {
+  const answer = await whenReady(
+    () => sendBeat(url, agent),
+    ({ error }) => error,
+  )
+  assert.deepEqual([answer.type, answer.status], ['ack', 'active'], JSON.stringify(answer))
 }
 
 /** Replays all requests and beats to every node and checks that none is accepted. */

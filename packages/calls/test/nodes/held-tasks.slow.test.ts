@@ -181,8 +181,13 @@ test('R14b: the chunks are whole at an agent that does not stream, also for 200 
   const { author } = await offer('quick', {
     agent: await startAuthor(() => undefined, 4, { streaming: false, skills }),
   })
+  // On a busy machine, the node can stay overloaded for longer than the client waits.
+  const start = (text) =>
+    client
+      .startTask('payments/quick', text)
+      .catch((error) => (error.code === 'overloaded' && error.ran === 'no' ? start(text) : Promise.reject(error)))
   const hold = async (_, at) => {
-    const task = await client.startTask('payments/quick', `t${at}`)
+    const task = await start(`t${at}`)
     const reader = readerOf(task)
     await reader.stop()
     await task.answer('2027')
