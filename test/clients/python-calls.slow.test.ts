@@ -312,6 +312,20 @@ with contextlib.suppress(Leaving): await rc.call("a:b", on_progress=leave)`
       assert.equal(node.asked.at(-1).url, '/v1/tasks/cancel')
     })
 
+    test('R10: a start waits for a node that is not ready, and is not repeated if it may have run', async (t) => {
+      const node = await fakeNode(t, [
+        ...[saying({ error: 'node_not_ready', ran: 'no' }), saying(stateOf('working', 'working'))],
+        saying({ error: 'node_not_ready', ran: 'maybe' }),
+      ])
+      const program = `
+for _ in range(2):
+    with failure(): print((await rc.start_task("a", "Go")).state)`
+      assert.deepEqual(
+        [await run(program, { nodes: [node] }), node.asked.length],
+        [['working', 'node_not_ready maybe'], 3],
+      )
+    })
+
     test('an answer that may have arrived is repeated only if its id names a question', async (t) => {
       const node = await fakeNode(t, [breaking, saying({ ...stateOf('working', 'working'), sent: false }), breaking])
       const program = `

@@ -44,14 +44,16 @@ const everywhere = (agent: ZyndAgent, status: unknown): Promise<unknown> =>
     (await Promise.all(urls().map((url) => agent.status(url)))).every((one) => one === status),
   )
 
-/** On a busy machine, a node can take a late status for a wrong clock, and then applies nothing for a moment. */
+/** On a busy machine, a delayed message of a peer can make a node doubt its own clock, and refuse requests for a moment. */
 const whenReady = async <T>(send: () => Promise<T>, errorOf: (answer: T) => unknown): Promise<T> => {
-  const isTaken = (answer: T): boolean => !['node_not_ready', 'storage_unavailable'].includes(String(errorOf(answer)))
-  const { value } = await until(30 * SECOND, 'a node that is ready', async () => {
-    const answer = await send()
-    return isTaken(answer) && answer
+  const { value: sending } = await until(30 * SECOND, 'a node that is ready', async () => {
+    const answer = send()
+    // `until` would also try again after an exception.
+    const [outcome] = await Promise.allSettled([answer])
+    const error = outcome.status === 'fulfilled' && errorOf(outcome.value)
+    return error !== 'node_not_ready' && error !== 'storage_unavailable' && { answer }
   })
-  return value
+  return sending.answer
 }
 
 /** Sends a native operation and records it for the replay. */

@@ -61,18 +61,21 @@ test('an error in a stream tells how long to wait, like a refusal with Retry-Aft
   await assert.rejects(client.call('ledger:sum'), { code: 'rate_limited', retryAfterMs: 30_000 })
 })
 
-for (const [ran, starts] of [
-  ['no', 2],
-  ['maybe', 1],
+for (const [code, ran, starts] of [
+  ['node_not_ready', 'no', 2],
+  ['overloaded', 'no', 2],
+  ['rate_limited', 'no', 2],
+  ['rate_limited', 'maybe', 1],
+  ['forbidden', 'no', 1],
 ])
-  test(`R10: a start whose stream ends with node_not_ready and ran: ${ran} is sent ${starts === 1 ? 'once' : 'again'}`, async () => {
+  test(`R10: a start whose stream ends with ${code} and ran: ${ran} is sent ${starts === 1 ? 'once' : 'again'}`, async () => {
     const lines = [
-      { error: 'node_not_ready', message: 'the node is stopping', ran },
+      { error: code, message: 'not now', ran },
       { type: 'working', task: 'task_1_seal', state: 'working' },
     ]
     let asked = 0
     const fetch = async () => new Response(`${JSON.stringify(lines[asked++])}\n`)
     const client = new RollcallClient({ registries: ['http://a'], fetch, random: { next: () => 0 } })
     const [{ status }] = await Promise.allSettled([client.startTask('researcher', 'Go', { onStatus: assert.fail })])
-    assert.deepEqual([status, asked], [ran === 'no' ? 'fulfilled' : 'rejected', starts])
+    assert.deepEqual([status, asked], [starts === 2 ? 'fulfilled' : 'rejected', starts])
   })

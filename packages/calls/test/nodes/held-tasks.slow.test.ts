@@ -182,10 +182,11 @@ test('R14b: the chunks are whole at an agent that does not stream, also for 200 
     agent: await startAuthor(() => undefined, 4, { streaming: false, skills }),
   })
   // On a busy machine, the node can stay overloaded for longer than the client waits.
-  const start = (text) =>
-    client
-      .startTask('payments/quick', text)
-      .catch((error) => (error.code === 'overloaded' && error.ran === 'no' ? start(text) : Promise.reject(error)))
+  const start = (text, tries = 5) =>
+    client.startTask('payments/quick', text).catch((error) => {
+      if (error.code !== 'overloaded' || error.ran !== 'no' || tries === 1) throw error
+      return start(text, tries - 1)
+    })
   const hold = async (_, at) => {
     const task = await start(`t${at}`)
     const reader = readerOf(task)

@@ -53,8 +53,8 @@ class Calls:
             try:
                 return self.task(target, await self._transport.step("/v1/tasks", body))
             except RollcallError as error:
-                # A program may start more tasks at once than a node or a watcher takes calls.
-                if error.ran != "no" or error.code not in ("rate_limited", "overloaded"):
+                # A program may start more tasks at once than a node or a watcher takes calls, or while a node restarts.
+                if error.ran != "no" or error.code not in ("rate_limited", "overloaded", "node_not_ready"):
                     raise
                 await patience.outlast(error)
 
