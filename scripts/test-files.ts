@@ -51,8 +51,8 @@ export function groupOf(path: string): 'memory' | 'plain' | undefined {
 }
 
 /**
- * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` and `install` beside the
- * container test. `faults` belongs to `.ci/run --faults`.
+ * Divides the full suite, so that each file runs once. `quick` is `npm test`. CI runs `seeds` beside all that follows, and
+ * `install` beside the container test. `faults` belongs to `.ci/run --faults`.
  */
 export function partOf(path: string): 'quick' | 'main' | 'install' | 'seeds' | 'faults' {
   if (path.endsWith('.faults.test.ts')) return 'faults'
