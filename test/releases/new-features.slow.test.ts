@@ -115,14 +115,15 @@ const NARROW = ['team token payments --tools payments/ledger -q', 'team token pa
 const made = []
 
 const client = new RollcallClient({ registries: [current.url], token })
-const startTask = (name) => eventually(name, () => client.startTask(`payments/${name}`, 'which?'))
+const startTask = (name, options?) => eventually(name, () => client.startTask(`payments/${name}`, 'which?', options))
 
 test(`R14: beside a node of ${RELEASE.version}, the id of a task stays one that it knows, and a program holds tasks at its watchers`, async () => {
-  for (const name of ['agent', 'old-agent']) {
-    const task = await startTask(name)
+  // With `onStatus`, as in `rollcall call`, the node answers with a stream.
+  for (const [name, options] of [['agent'], ['old-agent'], ['old-agent', { onStatus: () => undefined }]]) {
+    const task = await startTask(name, options)
     await assert.rejects(task.result(), { message: /waits for an answer: Formal or informal/ })
     assert.match(task.id, /^task_[0-9a-f]{32}$/)
-    await task.answer('formal')
+    await task.answer('formal', options)
     assert.match((await task.result()).text, /^Bonjour \(formal\)/)
   }
 })
