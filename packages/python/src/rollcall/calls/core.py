@@ -15,7 +15,7 @@ from .values import Callability, End, FoundTool, JsonObject, Progress, Question,
 #: Arguments by name, or an object as a JSON text.
 type Arguments = Mapping[str, Any] | str
 
-#: For how long a start waits for room.
+#: For how long a start waits for a node that is busy or not ready.
 START_SECONDS = 15.0
 
 
@@ -53,7 +53,7 @@ class Calls:
             try:
                 return self.task(target, await self._transport.step("/v1/tasks", body))
             except RollcallError as error:
-                # A program may start more tasks at once than a node or a watcher takes calls, or while a node restarts.
+                # A program may start more tasks at once than a node or a watcher takes calls, or start them too early.
                 if error.ran != "no" or error.code not in ("rate_limited", "overloaded", "node_not_ready"):
                     raise
                 await patience.outlast(error)
