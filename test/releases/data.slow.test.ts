@@ -82,6 +82,22 @@ test('P7: a backup of 0.5.0 keeps its new key, its policy, its records, and the 
   assert.deepEqual(node.faults, [])
 })
 
+test('a backup of 0.6.0 keeps its guard, and the limits of a child', async (t) => {
+  const { folder, answers, changes, childToken } = unpack(t, '0.6.0')
+  await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })
+  const node = await start(t, join(folder, 'restored'), [])
+  const asOperator = ['--registry', node.url, '--data', join(folder, 'n1')]
+  await assertAnswers(node.url, answers)
+  assert.ok((await rollcall('audit', 'log', '--quiet', ...asOperator)).output.startsWith(changes))
+  assert.match((await rollcall('cluster', 'export', ...asOperator)).output, /^guard = "payments\/guard:check"$/m)
+  assert.match((await rollcall('token', 'list', '--cluster', '--json', ...asOperator)).output, /"mint"/)
+  const headers = { authorization: `Bearer ${childToken}`, 'content-type': 'application/json' }
+  const body = JSON.stringify({ id: 'payments/unreviewed:whoami' })
+  const refusal = await fetch(`${node.url}/v1/calls`, { method: 'POST', headers, body })
+  assert.match(await refusal.text(), /limited/)
+  assert.deepEqual(node.faults, [])
+})
+
 test('Q1: a backup of 0.4.0 keeps its rules and approvals, and its watcher keeps its logins', async (t) => {
   const { folder, answers, teamToken } = unpack(t, '0.4.0')
   await restoreBackup(join(folder, 'with-key.backup'), join(folder, 'restored'), { replace: false })

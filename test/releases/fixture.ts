@@ -22,6 +22,8 @@ export interface Fixture {
   /** From format 4 on: the token of the managed team, and the output of `rollcall audit log`. */
   readonly teamToken?: string
   readonly changes?: string
+  /** From format 7 on: a child that is limited to one service. */
+  readonly childToken?: string
   readonly answers: Readonly<Record<string, Answer>>
   readonly links: readonly JsonObject[]
 }

@@ -115,18 +115,24 @@ const writeFormat4 = ({ url, dataDir }: Started): string => {
 const writeFormat5 = async ({ url, dataDir }: Started, teamToken: string): Promise<readonly string[]> => {
   const mint = ['token', 'mint', '--cluster', '--scope', 'admin', '--quiet', '--registry', url, '--data', dataDir]
   const [admin, service] = [run(...mint).trim(), `${TEAM.name}/${TEAM.service}`]
-  const change = (by: string, line: string) => run('service', ...line.split(' '), '--registry', url, '--token', by)
+  // Since 0.6.0, a rule that matches no tool and an approval without a hash each need an option.
+  const isStrict = !['0.4.0', '0.5.0'].includes(release)
+  const lenient = isStrict ? ['--no-strict'] : []
+  const change = (by: string, line: string) =>
+    run('service', ...line.split(' '), ...lenient, '--registry', url, '--token', by)
   change(teamToken, `allow ${service}:get_* ${TEAM.name}`)
   change(teamToken, `disable ${service}:send`)
   change(teamToken, `enable ${service}:send`)
   change(admin, `disable ${service}:delete --reason incident`)
   change(admin, 'approval on')
   await writeLogins({ program, folder, url, teamToken }, () => {
-    change(admin, `approve ${TEAM.name}/keyed`)
+    change(admin, `approve ${TEAM.name}/keyed${isStrict ? ' --yes' : ''}`)
     change(teamToken, `watchers ${service} east`)
   })
   return ['/v1/rules']
 }
+
+const POLICY = '[access]\nread = "everyone"\n[registration]\npolicy = "token"\n'
 
 /** Writes what format 6 added: a policy, a kept head of a peer, a replaced key and a successor. Returns the path that shows the head. */
 const writeFormat6 = async (node: Started): Promise<readonly string[]> => {
@@ -134,7 +140,7 @@ const writeFormat6 = async (node: Started): Promise<readonly string[]> => {
   const peer = await start('n2', node, [`mesh.cluster_key_file=${join(node.dataDir, 'cluster.key')}`])
   const [file, heads] = [join(folder, 'policy.toml'), `/v1/audit/heads?node=${peer.nodeId}`]
   await until(60_000, 'a head', async () => (await get(node.url, heads)).body.heads.length > 0)
-  writeFileSync(file, '[registration]\npolicy = "token"\n')
+  writeFileSync(file, POLICY)
   run('cluster', 'apply', file, ...asOperator)
   await stop(peer)
   run('cluster', 'remove', peer.nodeId, ...asOperator)
@@ -148,6 +154,19 @@ const writeFormat6 = async (node: Started): Promise<readonly string[]> => {
   rmSync(join(folder, 'new'), { recursive: true })
   Object.assign(node, await start('n1'))
   return [heads]
+}
+
+/** Writes what format 7 added: a guard, and a parent whose child is limited to one service. Returns the child. */
+const writeFormat7 = ({ url, dataDir }: Started): string => {
+  const asOperator = ['--registry', url, '--data', dataDir]
+  const file = join(folder, 'policy.toml')
+  const guard = `[services."${TEAM.name}/guard"]\nwatchers = ["zns:svc:${'0'.repeat(32)}"]\n`
+  const guarded = `[services."${TEAM.name}/keyed"]\nguard = "${TEAM.name}/guard:check"\n`
+  writeFileSync(file, `${POLICY}[teams.${TEAM.name}]\n${guard}${guarded}`)
+  run('cluster', 'apply', file, '--yes', ...asOperator)
+  const mint = (...words: string[]): string => run('team', 'token', TEAM.name, '--quiet', ...words).trim()
+  const parent = mint('--scope', 'call,mint', ...asOperator)
+  return mint('--tools', `${TEAM.name}/keyed`, '--note', 'child', '--registry', url, '--token', parent)
 }
 
 const singleNode = async (): Promise<[Started]> => {
@@ -175,9 +194,10 @@ for (const label of release.startsWith('0.') ? [...LIVE, 'with-tools'] : LIVE) {
 const teamToken = ['6e4ca93', 'b0feae96', '0.2.0'].includes(release) ? undefined : writeFormat4(n1)
 const ofRules = teamToken === undefined || release === '0.3.0' ? [] : await writeFormat5(n1, teamToken)
 const ofHeads = ofRules.length === 0 || release === '0.4.0' ? [] : await writeFormat6(n1)
+const childToken = ofHeads.length === 0 || release === '0.5.0' ? undefined : writeFormat7(n1)
 const paths = [...questions(), ...(teamToken === undefined ? [] : TEAM.questions), ...ofRules, ...ofHeads]
 const changes = teamToken && run('audit', 'log', '--quiet', '--registry', n1.url, '--data', n1.dataDir)
-const recorded = { nodeId: n1.nodeId, token, teamToken, changes, answers: await answersOf(n1.url, paths) }
+const recorded = { nodeId: n1.nodeId, token, teamToken, childToken, changes, answers: await answersOf(n1.url, paths) }
 const { links } = (await get(n1.url, '/v1/audit?limit=1000')).body
 writeFileSync(join(folder, 'answers.json'), JSON.stringify({ ...recorded, links }, null, 2))
 process.env.ROLLCALL_ADMIN_TOKEN = token

@@ -14,19 +14,15 @@ import { RELEASE } from './release.ts'
 const git = (...args) => execFileSync('git', args, { cwd: repoRoot, encoding: 'utf8' })
 const pageOf = (path) => git('show', `${RELEASE.commit}:${path}`)
 
-/** Each has its step in the changelog. */
-const REMOVED = /mesh\.(?:psk_file|allow_peers)$|heartbeat\.(?:sweep_interval|restart_grace)_seconds$/
-
 describe(`the manual of ${RELEASE.version}`, () => {
   test('its commands, options and settings exist', () => {
     const paths = git('ls-tree', '--name-only', RELEASE.commit, 'README.md', 'docs/').match(/^.*\.md$/gm)
     const pages = paths.map((path) => ({ path, text: pageOf(path) }))
     assert.ok(pages.length > 30)
     const dead = [...deadCalls(pages, describeProgram()), ...deadSettings(pages, gatherFacts(readRepo(() => true)))]
-    assert.equal(describeFindings(dead.filter(({ message }) => !REMOVED.test(message))), '')
+    assert.equal(describeFindings(dead), '')
   })
 
-  // On the machine of a node, the command now has that node's token. The changelog gives this way to do without.
-  testTutorial(pageOf('docs/tutorial.md').replace(/(?<=unset ROLLCALL_TOKEN_FILE\n\$ npx rollcall ls)/, " --token ''"))
+  testTutorial(pageOf('docs/tutorial.md'))
   describe('the programs for the client', () => testClientPrograms(pageOf('docs/client.md')))
 })
