@@ -1,10 +1,11 @@
 /** What `cluster init` writes and refuses, and a node that starts from such a folder. `npm run test:machines` runs the folders on Docker. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import fs, { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { test } from 'node:test'
-import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
+import { formatInvitation, loadConfig, parseInvitation, startNode } from '@rollcall/node'
 import { createCa, issue, pemOfKey } from '../../packages/cli/src/machines/certificates.ts'
 import { atDesk } from '../../packages/cli/test/command.ts'
 import { eventually } from '../access/policy-support.ts'
@@ -50,6 +51,41 @@ test('a repetition changes nothing, with the keys or without, and a new machine 
     assert.match(await init(...TWO), /scp -r \S+\/\$m\/\* .*status --wait 2m \|\| break/)
     assert.deepEqual([files(), ofMachines()], [all, before])
   }))
+
+for (const writer of ['this version', '0.6.0'])
+  test(`in a folder that ${writer} has written, the printed loop leaves the private keys only at the machines`, () =>
+    atLaptop(async ({ desk, init, read, files }) => {
+      await init(...TWO)
+      const seed = readFileSync(desk.path('prod/m1/config/node.key'))
+      const invitation = () => parseInvitation(read('m1/invitation.env').split('=')[1]).value
+      const first = { ...invitation(), seed: undefined }
+      const tlsKey = read('m1/config/tls.key')
+      const certificate = read('m1/config/tls.pem')
+      if (writer === '0.6.0') {
+        const withKey = formatInvitation({ ...first, seed })
+        for (const name of ['machines.json', 'm1/invitation.env'])
+          writeFileSync(desk.path('prod', name), read(name).replace(formatInvitation(first), withKey))
+        rmSync(desk.path('prod/m1/config/node.key'))
+      }
+      const standIns = `ssh() { mkdir -p "$1"; }; rollcall() { :; }; scp() { cp "\${@:1:$#-1}" "\${m}"; }`
+      const update = async () => {
+        const [loop] = /for m in .*/.exec(await init())
+        execFileSync('bash', ['-ec', `${standIns}; ${loop}`], { cwd: desk.path() })
+      }
+      await update()
+      for (const name of ['cluster.key', 'ca.key']) rmSync(desk.path('prod', name))
+      await update()
+
+      const invitations = JSON.parse(read('machines.json')).machines.map((one) => parseInvitation(one.invitation).value)
+      assert.deepEqual([invitation(), invitations[0], invitations[1].seed], [first, first, undefined])
+      assert.deepEqual(
+        files().flatMap(([path, text]) => (path.endsWith('.key') || text.includes('PRIVATE KEY') ? path : [])),
+        [],
+      )
+      const atMachine = (name) => readFileSync(desk.path('m1/config', name))
+      assert.deepEqual(atMachine('node.key'), seed)
+      assert.deepEqual([String(atMachine('tls.key')), String(atMachine('tls.pem'))], [tlsKey, certificate])
+    }))
 
 test('a mistake is refused with its cause, and changes no file', () =>
   atLaptop(async ({ desk, init, refuses }) => {
@@ -178,12 +214,14 @@ test('a machine that is gone leaves the invitations of the others, which would w
   atLaptop(async ({ desk, init, read }) => {
     await init(...TWO, '--node', 'typo.example.org')
     const invitation = () => parseInvitation(read('m1/invitation.env').split('=')[1]).value
-    const { seed, decisions } = invitation()
+    const { decisions } = invitation()
+    const key = read('m1/config/node.key')
     const file = JSON.parse(read('machines.json'))
     writeFileSync(desk.path('prod/machines.json'), JSON.stringify({ ...file, machines: file.machines.slice(0, 2) }))
     await init('--node', 'm3.example.org')
     const addresses = ['m2', 'm3'].map((name) => `/dns/${name}.example.org/tcp/9001/ws`)
-    assert.deepEqual(invitation(), { ...invitation(), seed, decisions, addresses })
+    assert.deepEqual(invitation(), { ...invitation(), decisions, addresses })
+    assert.equal(read('m1/config/node.key'), key)
   }))
 
 test('a certificate of the own CA is renewed in its last year', (t) =>
@@ -212,6 +250,7 @@ test('C12: a node starts from its folder, and the context gives commands its CA,
     const mesh = `127.0.0.1:${await freePort()}`
     const options = { address: '127.0.0.1', data: desk.path('data'), http: `127.0.0.1:${port}`, mesh }
     const invitation = parseInvitation(read('192.0.2.1/invitation.env').split('=')[1]).value
+    cpSync(desk.path('prod/192.0.2.1/config/node.key'), desk.path('data/node.key'))
     const node = await startNode(loadConfig({ ...options, set: [...tls, 'log.level=error'] }, {}).config, {
       invitation,
     })

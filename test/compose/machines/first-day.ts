@@ -65,6 +65,7 @@ export const firstDay = (world) => {
         for (const file of globSync('m?/rollcall/{*.*,config/*}', { cwd: site.folder }))
           assert.ok(!readFileSync(`${site.folder}/${file}`).includes(key) && !/(?:cluster|ca)\.key$/.test(file), file)
         for (const name of ['cluster.key', 'ca.key']) renameSync(admin.path('prod', name), admin.path(name))
+        assert.deepEqual(globSync(admin.path('prod/**/*.key')), [])
         assert.match(await admin.on('m1', 'docker compose exec -T node rollcall status'), /^converged/m)
       },
     },

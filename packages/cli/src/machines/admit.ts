@@ -45,6 +45,8 @@ export interface Admitted {
   readonly invited: readonly Machine[]
   /** Present if the invitations create it, because the nodes are new or their key is. */
   readonly adminToken: string | undefined
+  /** The private keys that machines have yet to get, by their name. No invitation has one, because the folder keeps those. */
+  readonly seeds: ReadonlyMap<string, Uint8Array>
 }
 
 /** These are files in the folder of the cluster. */
@@ -78,21 +80,26 @@ export const admit = (init: AdmitInit): Admitted => {
   const startsAnew = present.length === 0 || lost !== undefined
   const adminToken = startsAnew || hasNewKey ? CLUSTER_TOKEN_PREFIX + randomBytes(32).toString('base64url') : undefined
   const invited: Machine[] = []
+  const seeds = new Map<string, Uint8Array>()
   const machines = places.map((place) => {
     const before = startsAnew ? undefined : staying.find(({ host }) => host === place.host)
     const others = places.filter((other) => other !== place).map(({ host }) => multiaddrOf({ host, port: MESH_PORT }))
     const earlier = before && invitationOf(before)
     // New nodes wait for all machines in their invitation, so one that is gone must leave it.
     const isOutdated = key !== undefined && earlier?.addresses.some((address) => !others.includes(address))
-    if (before !== undefined && !hasNewKey && !isOutdated) return { ...before, ...place }
+    // In a folder that 0.6.0 has written, the invitations have the keys.
+    if (earlier?.seed) seeds.set(place.name, earlier.seed)
+    if (before && earlier && !hasNewKey && !isOutdated)
+      return { ...before, ...place, invitation: formatInvitation({ ...earlier, seed: undefined }) }
     if (key === undefined)
       throw new UsageError(`admitting ${place.name} needs the cluster key; put it back at ${keyPath}.`)
     // A node that the review has not seen gets another key, because the holder of the old cluster key may have its present one.
     const isKept = before !== undefined && (!hasNewKey || handover?.certificates.has(before.nodeId))
-    const seed = (isKept && earlier?.seed) || generateSeed()
-    const nodeId = nodeIdOf(nativeSigner(seed).publicKey)
+    const seed = generateSeed()
+    if (!isKept) seeds.set(place.name, seed)
+    const nodeId = isKept ? before.nodeId : nodeIdOf(nativeSigner(seed).publicKey)
     const invitation = formatInvitation({
-      seed,
+      seed: undefined,
       certificate: issueCertificate(key, nodeId, nowMs),
       clusterKey: key.publicKey,
       addresses: others.slice(0, ADDRESSES_MAX),
@@ -102,7 +109,7 @@ export const admit = (init: AdmitInit): Admitted => {
     invited.push(machine)
     return machine
   })
-  return { machines, invited, adminToken }
+  return { machines, invited, adminToken, seeds }
 }
 
 const firstDecisions = (

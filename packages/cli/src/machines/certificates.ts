@@ -7,9 +7,14 @@ import * as x509 from '@peculiar/x509'
 import { UsageError } from '../program/failure.ts'
 import { certificatesIn, readPemBlocks } from '../remote/trust.ts'
 
-export interface Credentials {
+export interface Certified {
   /** The certificate, followed by those of its intermediate CAs. */
   readonly chain: readonly [X509Certificate, ...X509Certificate[]]
+  /** Absent once the key has moved to its machine. */
+  readonly key?: KeyObject
+}
+
+export interface Credentials extends Certified {
   readonly key: KeyObject
 }
 
@@ -54,16 +59,23 @@ const keyOf = (path: string, block: string): KeyObject => {
 export const savedCredentials = (...paths: readonly string[]): readonly Credentials[] =>
   paths.every((path) => existsSync(path)) ? readCredentials(paths) : []
 
-export const endOf = ({ chain: [certificate] }: Credentials): Date => certificate.validToDate
+/** Returns the certificate of an earlier run whose key has since moved to its machine. */
+export const deliveredCertificate = (path: string, keyPath: string): readonly Certified[] => {
+  if (!existsSync(path) || existsSync(keyPath)) return []
+  const [own, ...issuers] = certificatesIn(path, readPemBlocks(path))
+  return own === undefined ? [] : [{ chain: [own, ...issuers] }]
+}
+
+export const endOf = ({ chain: [certificate] }: Certified): Date => certificate.validToDate
 
 /** Returns the one for this host that lasts longest, unless it has expired. */
-export const bestFor = (host: string, candidates: readonly Credentials[], nowMs: number): Credentials | undefined =>
+export const bestFor = (host: string, candidates: readonly Certified[], nowMs: number): Certified | undefined =>
   candidates
     .filter(({ chain: [one] }) => (isIP(host) ? one.checkIP(host) : one.checkHost(host)) !== undefined)
     .filter((one) => endOf(one).getTime() > nowMs)
     .sort((one, other) => endOf(other).getTime() - endOf(one).getTime())[0]
 
-export const isDue = (credentials: Credentials, nowMs: number): boolean =>
+export const isDue = (credentials: Certified, nowMs: number): boolean =>
   endOf(credentials).getTime() - nowMs < RENEWAL_MS
 
 const CA_NAME = 'CA of the rollcall cluster'

@@ -1,4 +1,4 @@
-/** `machines.json` in the folder of `cluster init`. The folders of the machines follow from it, and can be written again at any time. */
+/** `machines.json` in the folder of `cluster init`. The folders of the machines follow from it, except for their private keys, which only the machines keep. */
 import { join, relative } from 'node:path'
 import { writeUserFile } from '@rollcall/identity/node'
 import { formatHostPort, isJsonObject, type Json, type NodeId, parseNodeId } from '@rollcall/protocol'
@@ -20,7 +20,6 @@ export interface Place {
 
 export interface Machine extends Place {
   readonly nodeId: NodeId
-  /** It has the private key of the node. */
   readonly invitation: string
 }
 

@@ -8,10 +8,13 @@ import type { WrittenFolder } from './write-folder.ts'
 
 const WAIT = 'rollcall status --wait 2m'
 
-/** The copy works whether or not the machine has the folder. A second `scp -r` of the folder itself would put it inside the first. */
+/**
+ * The copy works whether or not the machine has the folder. A second `scp -r` of the folder itself would put it inside the first.
+ * Whoever has the private keys of a machine can act as its node, so they are deleted here once it has them.
+ */
 const stepsOf = (folder: string, { machines, earlier, invited, adminToken }: WrittenFolder): readonly string[] => {
   const loop = (some: readonly Machine[], more = ''): string =>
-    `  for m in ${some.map(({ name }) => name).join(' ')}; do ssh $m mkdir -p rollcall && scp -r ${folder}/$m/* $m:rollcall && ssh $m 'cd rollcall && docker compose up -d --remove-orphans'${more}; done`
+    `  for m in ${some.map(({ name }) => name).join(' ')}; do ssh $m mkdir -p rollcall && scp -r ${folder}/$m/* $m:rollcall && ssh $m 'cd rollcall && docker compose up -d --remove-orphans' && rm -f ${folder}/$m/config/*.key${more}; done`
   const hasRun = invited.some(({ nodeId }) => earlier.some((one) => one.nodeId === nodeId))
   if (adminToken !== undefined || (invited.length > 0 && !hasRun))
     return ['Bring it to the machines:', loop(invited), `  ${WAIT}`]

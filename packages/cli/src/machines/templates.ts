@@ -64,7 +64,8 @@ const setup = ({ machine, image, restores }: MachinePlan): string =>
     restores &&
       `        # The node has the key of its invitation, and not that of the lost node.
         test -d /data/store || { rollcall restore /${BACKUP_FILE} --data /data --json; rm -f /data/node.key; }`,
-    `    volumes:
+    `        test -f /data/node.key || install -o node -g node -m 600 -t /data /config/node.key
+    volumes:
       - ./config:/config:ro,z
       - ./backups:/backups:z
       - settings:/settings

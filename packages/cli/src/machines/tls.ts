@@ -8,8 +8,10 @@ import { UsageError } from '../program/failure.ts'
 import { readCas } from '../remote/trust.ts'
 import {
   bestFor,
+  type Certified,
   type Credentials,
   createCa,
+  deliveredCertificate,
   isDue,
   isOwnCa,
   issue,
@@ -28,6 +30,8 @@ export interface TlsChoice {
   readonly ca: string | undefined
   /** What an earlier run has chosen. */
   readonly before: string | undefined
+  /** The machines are lost, and with them the keys that only they had. */
+  readonly isRestore: boolean
 }
 
 export interface Tls {
@@ -44,7 +48,7 @@ export interface Tls {
   /** Present if this run has created the CA. */
   readonly newCa?: Credentials | undefined
   /** By the name of the machine. Empty with ACME. */
-  readonly credentials: ReadonlyMap<string, Credentials>
+  readonly credentials: ReadonlyMap<string, Certified>
 }
 
 export const isFileOfTls = (value: string): boolean => !/^(?:own$|acme$|https:\/\/)/i.test(value)
@@ -72,8 +76,10 @@ export const planTls = async (
   const tls = sourceOf(choice)
   const caPath = join(folder, CA_FILE)
   const savedCas = existsSync(caPath) ? readCas(caPath) : []
-  const savedAt = ({ name }: Place): readonly Credentials[] =>
-    savedCredentials(join(folder, name, 'config/tls.pem'), join(folder, name, 'config/tls.key'))
+  const savedAt = ({ name }: Place): readonly Certified[] => {
+    const paths = [join(folder, name, 'config/tls.pem'), join(folder, name, 'config/tls.key')] as const
+    return [...savedCredentials(...paths), ...(choice.isRestore ? [] : deliveredCertificate(...paths))]
+  }
   if (tls === 'own') {
     if (choice.ca !== undefined)
       throw new UsageError('--ca names the CA of your own files or ACME server; pass --tls too.')
@@ -87,7 +93,7 @@ export const planTls = async (
   const hasPrivateAcme = tls !== LETS_ENCRYPT && !cas.every(isOwnCa)
   if (tls !== 'files') return { ...trust, hasPrivateAcme, isAcmeNew: tls !== choice.before, credentials: new Map() }
   const given = readCredentials(choice.given)
-  const credentialsOf = (place: Place): Credentials => {
+  const credentialsOf = (place: Place): Certified => {
     const found =
       bestFor(place.host, given, nowMs) ??
       (choice.before === 'files' ? bestFor(place.host, savedAt(place), nowMs) : undefined)
@@ -110,7 +116,7 @@ export const planTls = async (
 
 interface OwnInit {
   readonly savedCas: readonly X509Certificate[]
-  readonly savedAt: (place: Place) => readonly Credentials[]
+  readonly savedAt: (place: Place) => readonly Certified[]
   readonly nowMs: number
 }
 
@@ -123,7 +129,7 @@ const fromOwnCa = async (
   const newCa = savedCas.some(isOwnCa) ? undefined : await createCa(basename(folder), nowMs)
   const signer = newCa ?? savedCredentials(join(folder, CA_FILE), keyPath)[0]
   const cas = [...savedCas, ...(newCa?.chain ?? [])]
-  const credentials = new Map<string, Credentials>()
+  const credentials = new Map<string, Certified>()
   for (const place of places) {
     const ofThisCa = savedAt(place).filter(({ chain: [one] }) =>
       cas.some((ca) => isOwnCa(ca) && one.verify(ca.publicKey)),

@@ -3,11 +3,12 @@
  * adding a machine, an upgrade, a new key and a restore are all one run of this.
  */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { HANDOVER_FILE, KEY_FILE } from '@rollcall/data'
-import { generateSeed, readInputFile, writeSecretFile, writeUserFile } from '@rollcall/identity/node'
+import { SEED_BYTES } from '@rollcall/data/files'
+import { generateSeed, nativeSigner, readInputFile, writeSecretFile, writeUserFile } from '@rollcall/identity/node'
 import {
   CLUSTER_KEY_FILE,
   type ClusterKey,
@@ -21,7 +22,7 @@ import {
   readStoredMembership,
 } from '@rollcall/node'
 import { loadConfig } from '@rollcall/node/config'
-import { equalBytes, type HostPort, type NodeId, parseNodeId } from '@rollcall/protocol'
+import { equalBytes, type HostPort, type NodeId, nodeIdOf, parseNodeId } from '@rollcall/protocol'
 import { withBackups } from '../local/backup-failure.ts'
 import { isAffirmed } from '../output/confirm.ts'
 import { shellQuote } from '../output/shell-quote.ts'
@@ -102,8 +103,9 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
     keyPath,
     nowMs,
   })
-  const { machines, invited, adminToken } = admitted
-  const tls = await planTls(folder, machines, { given: choices.tls ?? [], ca: choices.ca, before: before?.tls }, nowMs)
+  const { machines, invited, adminToken, seeds } = admitted
+  const choice = { given: choices.tls ?? [], ca: choices.ca, before: before?.tls, isRestore: restore !== undefined }
+  const tls = await planTls(folder, machines, choice, nowMs)
   const imageName = choices.image === undefined ? before?.image : choices.image || undefined
   const image =
     imageName === undefined ? await context.progress('packing the program', ownImage()) : { name: imageName }
@@ -124,6 +126,11 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   if (restore !== undefined && first !== undefined) {
     await mkdir(join(folder, first.name), OWNER_ONLY)
     await copyFile(restore, join(folder, first.name, BACKUP_FILE))
+  }
+  // A later run could not make these keys again.
+  for (const [machine, nodeSeed] of seeds) {
+    await mkdir(join(folder, machine, 'config'), OWNER_ONLY)
+    replace(join(folder, machine, 'config', KEY_FILE), nodeSeed)
   }
   for (const { nodeId, host } of invited)
     if (key !== undefined) await listInvitation(folder, { nodeId, clusterKey: key.publicKey, nowMs, note: host })
@@ -211,6 +218,13 @@ const requireLoss = async (context: Context, machines: readonly Machine[], { yes
   throw new UsageError(`nothing was changed, because ${deed}. If they are all lost, pass --yes.`)
 }
 
+/** Such a key remains of a restore or a new cluster key that was taken back. It would overwrite the right one at the machine. */
+const isOfOtherNode = (keyPath: string, { nodeId }: Machine): boolean => {
+  if (!existsSync(keyPath)) return false
+  const seed = new Uint8Array(readFileSync(keyPath))
+  return seed.length !== SEED_BYTES || nodeIdOf(nativeSigner(seed).publicKey) !== nodeId
+}
+
 interface Contents {
   readonly image: Image
   readonly tls: Tls
@@ -232,8 +246,9 @@ const writeMachine = async (
   const files = {
     [SETTINGS_FILE]: readInputFile(join(root, SETTINGS_FILE)),
     [CA_FILE]: tls.ca,
+    // The key comes first, because a certificate without one counts as delivered.
+    'tls.key': credentials?.key && pemOfKey(credentials.key),
     'tls.pem': credentials?.chain.join(''),
-    'tls.key': credentials && pemOfKey(credentials.key),
     Caddyfile: acme && caddyfile(tls.hasPrivateAcme === true),
   }
   await mkdir(config, OWNER_ONLY)
@@ -242,6 +257,7 @@ const writeMachine = async (
     else replace(join(config, name), content)
   if (handover) replace(join(config, HANDOVER_FILE), handover)
   if (handover === null) await rm(join(config, HANDOVER_FILE), { force: true })
+  if (isOfOtherNode(join(config, KEY_FILE), machine)) await rm(join(config, KEY_FILE))
   if (!restores) await rm(join(folder, BACKUP_FILE), { force: true })
   replace(join(folder, 'invitation.env'), `ROLLCALL_JOIN=${machine.invitation}\n`)
   await writeImage(folder, image)
