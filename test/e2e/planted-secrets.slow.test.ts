@@ -193,10 +193,8 @@ test('no secret is in an answer, an event, a log, a metric, a backup, or the env
       return true
     })
     const environment = await caller.call('local:env')
-    assert.deepEqual(
-      leaksIn(environment).map(([place]) => place),
-      ['own variable'],
-    )
+    assert.match(environment, /INSTRUCTIONS\W+…/)
+    assert.deepEqual(leaksIn(environment), [])
     const callAll = async () => {
       for (const name of callable) {
         const call = { id: `payments/${name}:fail`, arguments: { message: plant('argument of a call') } }

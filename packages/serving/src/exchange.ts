@@ -23,6 +23,8 @@ export interface Admitted extends Incoming {
   readonly taskIds: TaskIds
   /** As of now, because a stream can outlive the offer with which it began. */
   offer(): Offer
+  /** The secrets that `write` masks. */
+  keys(): readonly string[]
 }
 
 /** `answered`: the last frame is written. */

@@ -35,7 +35,7 @@ import type { Offer, OfferedTarget } from './own-address/offered.ts'
 import { cleanText } from './own-address/offered.ts'
 import { permitOfAgent } from './own-address/permitted.ts'
 import { OwnDefinitions } from './own-definitions.ts'
-import { published } from './owners-secrets.ts'
+import { frameWithout, keysOf, published } from './owners-secrets.ts'
 import { Pipeline, pinnedId } from './pipeline.ts'
 import { DOCUMENT_UNREAD } from './sessions/api-channel.ts'
 import { CalledServer } from './sessions/called-server.ts'
@@ -238,11 +238,14 @@ export class ServedInstance {
       secrets: access ? [...(first.secrets ?? []), ...access.secrets] : first.secrets,
       callable: this.#entry.target().callable ?? first.callable,
     })
-    const whileAllowed: Incoming['write'] = (frame) =>
-      offerRefusal(offer().callable, tool, teams) ? undefined : write(frame)
+    // A login can be renewed while its call runs.
+    const keys = (): readonly string[] => (access ? [...keysOf(first), ...access.secrets] : keysOf(first))
+    const isStream = isListening(envelope)
+    const toCaller: Incoming['write'] = (frame) =>
+      isStream && offerRefusal(offer().callable, tool, teams) ? undefined : write(frameWithout(keys(), frame))
     const taskIds = this.#taskIds
     taskIds.areLasting = envelope.tasksLast === true
-    return { envelope, signal, write: isListening(envelope) ? whileAllowed : write, server, access, taskIds, offer }
+    return { envelope, signal, write: toCaller, server, access, taskIds, offer, keys }
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */

@@ -1,15 +1,39 @@
 /** Takes the secrets and the private address of an owner out of texts that others get. */
-import type { Failure } from '@rollcall/protocol'
-import { dialable, hiddenInUrl, hideSecrets, namedSecrets, publishable } from '@rollcall/upstream'
+import type { Failure, Frame } from '@rollcall/protocol'
+import { dialable, hiddenInUrl, hideSecrets, namedSecrets, programKeys, publishable } from '@rollcall/upstream'
 import type { ServedTarget } from './types.ts'
+
+const knownKeys = new WeakMap<ServedTarget, readonly string[]>()
+
+/** Returns the secrets that no answer may have. Errors and descriptions can spare more, such as the paths in a command. */
+export const keysOf = (target: ServedTarget): readonly string[] =>
+  knownKeys.getOrInsertComputed(target, ({ command, env = {}, secrets = [] }) =>
+    command === undefined ? secrets : [...new Set(programKeys(command, env))],
+  )
+
+/** Every frame passes here on its way to a caller, whatever the kind of its server, and whether it is a result, an error or a notice. */
+export const frameWithout = (keys: readonly string[], frame: Frame): Frame => {
+  if (keys.length === 0) return frame
+  const { body, ...fields } = frame
+  const hidden = (piece: string): string => hideSecrets(piece, keys)
+  return { ...valueWithout(keys, fields), body: typeof body === 'string' ? hidden(body) : body?.map(hidden) }
+}
+
+/** The mark is in ASCII, because the value may have HTTP headers. */
+const valueWithout = <T extends object>(keys: readonly string[], value: T): T => {
+  const text = JSON.stringify(value)
+  const shown = hideSecrets(text, keys, '...')
+  return shown === text ? value : JSON.parse(shown)
+}
 
 export const withoutOwnersSecrets = (text: string, target: ServedTarget): string => {
   const { secrets = [], command, env } = target
-  return withoutAddress(hideSecrets(text, [...secrets, ...namedSecrets(command, env)]), target)
+  return withoutAddress(hideSecrets(text, [...secrets, ...keysOf(target), ...namedSecrets(command, env)]), target)
 }
 
 export const published = <F extends Failure>(failure: F, target: ServedTarget): F => ({
   ...failure,
+  ...(failure.details && { details: valueWithout(keysOf(target), failure.details) }),
   message: publishable(withoutOwnersSecrets(failure.message, target), target),
 })
 

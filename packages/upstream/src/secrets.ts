@@ -1,6 +1,7 @@
 /** A server may repeat its arguments, variables or keys, as in the default of a parameter. Records reach every reader. */
 import { unescape as unescaped } from 'node:querystring'
 import { cutText, isSecretName, looksRandom, splitUrl } from '@rollcall/protocol'
+import { hideSecrets } from './secret-forms.ts'
 import type { Environment, HeaderMap, RequestOptions } from './types.ts'
 
 /** Such as `eu-central-1` and `gpt-4o-mini`, which a schema may offer as a choice. */
@@ -16,7 +17,7 @@ export const likelySecrets = (command: readonly string[], variables: Environment
 
 /** For logs and errors. A password may be a plain word such as `postgres`, which a description has to keep. */
 export const namedSecrets = (command: readonly string[] = [], variables: Environment = {}): readonly string[] => {
-  const options = command.map((word, at) => /^(-[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [command[at - 1], word])
+  const options = command.map((word, at) => /^([\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [command[at - 1], word])
   return [...options, ...Object.entries(variables)]
     .flatMap(([name = '', text = '']) => [
       isSecretName(name) ? text : '',
@@ -29,8 +30,17 @@ export const namedSecrets = (command: readonly string[] = [], variables: Environ
 export const headerSecrets = (headers: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(headers)
     .filter(([name]) => name.toLowerCase() !== 'host')
-    .flatMap(([, value]) => [value, ...value.split(/[\s;,=]+/).filter((part) => part.length > 7)])
+    .flatMap(([, value]) => [
+      value,
+      ...[...value.split(/[\s;,=]+/), passwordIn(value)].filter((part) => part.length > 7),
+    ])
     .filter(Boolean)
+
+/** Many APIs take their key as the user of a basic login, with an empty password. */
+const passwordIn = (header: string): string => {
+  const login = Buffer.from(/^Basic +(\S+)$/i.exec(header)?.[1] ?? '', 'base64').toString()
+  return login.slice(login.indexOf(':') + 1) || login.slice(0, -1)
+}
 
 /** A shorter value, such as `true`, would hide ordinary words. */
 const KEY_CHARS_MIN = 8
@@ -67,8 +77,27 @@ export const likelyKeys = (
   return [...new Set(all)].filter(({ length }) => length >= KEY_CHARS_MIN)
 }
 
-export const hideSecrets = (text: string, secrets: readonly string[]): string =>
-  secrets.reduce((rest, secret) => rest.replaceAll(secret, '…'), text)
+/** Such as `postgres`, a usual password and also a usual word. */
+export const isNoWord = (text: string): boolean => text.length >= 16 || (text.length >= 8 && /[^a-z ]/i.test(text))
+
+/**
+ * Returns those of `likelySecrets` and `namedSecrets` that a result must not have either. It leaves out paths, packages and URLs, because
+ * the results of a filesystem server, for example, are useless without the folder in its arguments.
+ */
+export const programKeys = (command: readonly string[], variables: Environment): readonly string[] => [
+  ...namedSecrets(command, variables).filter(isNoWord),
+  ...likelySecrets(command, variables).filter((text) => /^[\w+-]+={0,2}$/.test(text) && looksRandom(text)),
+  ...likelyKeys(
+    [...command, ...Object.values(variables)].flatMap((text = '') => /https?:\/\/\S+/.exec(text) ?? []),
+    {},
+    [],
+  ).filter(isNoWord),
+  // As in `--header "Authorization: Bearer KEY"`.
+  ...command.flatMap((word) => {
+    const [, name = '', value = ''] = /^(?:--?[\w-]+=)?([\w-]+): ?(?!\/\/)(.+)$/.exec(word) ?? []
+    return isSecretName(name) ? headerSecrets({ [name]: value }).filter(isNoWord) : []
+  }),
+]
 
 /** Replaces the secrets in all texts of a JSON value. A tool keeps its name, which may well be an argument. */
 export const withoutSecrets = <T>(value: T, secrets: readonly string[] = []): T => {

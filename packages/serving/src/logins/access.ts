@@ -2,7 +2,7 @@
 import { asksForLogin } from '@rollcall/client'
 import { mayHaveRun, type NotRun } from '@rollcall/protocol'
 import type { Identity, ResponseHead } from '@rollcall/upstream'
-import { type HeaderMap, headerSecrets, Refused } from '@rollcall/upstream'
+import { type HeaderMap, headerSecrets, isNoWord, Refused } from '@rollcall/upstream'
 import { IN_PART } from '../failures.ts'
 import type { ForCallers } from '../types.ts'
 import { type Caller, envFor, fixedPartsOf, headersFor, valuesOf, WATCHER } from './caller-values.ts'
@@ -10,9 +10,6 @@ import type { Credential } from './credential.ts'
 import type { ServerLogins } from './server-logins.ts'
 
 const NOTHING: ForCallers = { headers: {}, env: {} }
-
-/** Hiding the first word of `employee ${caller.id}` would damage every description that has it. */
-const isNoWord = (text: string): boolean => text.length >= 16 || (text.length >= 8 && /[^a-z ]/i.test(text))
 
 /** Returns true if requests to the server of this entry depend on who makes them. */
 export const dependsOnCaller = ({ target, kind }: ServerLogins): boolean => (target.forCallers ?? kind) !== undefined

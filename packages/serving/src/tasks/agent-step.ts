@@ -1,7 +1,7 @@
 /** One step of a program that holds the task of an agent (R14b). */
 import { pause, systemClock } from '@rollcall/client'
 import { type JsonObject, objectAt, type TaskStep, traceIn } from '@rollcall/protocol'
-import { newPace } from '@rollcall/upstream'
+import { hideSecrets, newPace, withoutBegunSecret } from '@rollcall/upstream'
 import type { CalledAgent } from '../agents/called-agent.ts'
 import { madeIn, programResultOf } from '../agents/report.ts'
 import type { AgentTask } from '../agents/task.ts'
@@ -10,12 +10,13 @@ import { ChunkFeed, type Made } from './chunk-feed.ts'
 
 /** Returns the result of the step. @throws Error, or `NotSent` if nothing has run. */
 export const agentStep = async (
-  { envelope, access, write }: Admitted,
+  { envelope, access, write, keys }: Admitted,
   agent: CalledAgent,
   { kind, after }: TaskStep,
   signal: AbortSignal,
 ): Promise<JsonObject> => {
-  const [writer, follows] = [new ChunkWriter(new ChunkFeed(after), write, signal), kind === 'follow']
+  const writer = new ChunkWriter(new ChunkFeed(after), { write, keys }, signal)
+  const follows = kind === 'follow'
   let progress = 0
   const { report, id, wantsCancel } = await agent.as(access).call(
     {
@@ -34,18 +35,30 @@ export const agentStep = async (
   return programResultOf(report, id, wantsCancel)
 }
 
+/** An agent can stream a secret in pieces, none of which `write` would recognize. So it is masked before the text is cut into chunks. */
+const madeWithout = (keys: readonly string[], made: Made, isFinal: boolean): Made =>
+  made.map((blocks) =>
+    blocks.map((block, at) => {
+      if (typeof block.text !== 'string') return block
+      const text = hideSecrets(block.text, keys)
+      return { ...block, text: isFinal || at < blocks.length - 1 ? text : withoutBegunSecret(text, keys) }
+    }),
+  )
+
 /** A follower that reads slowly gets fewer and larger chunks, so nothing waits in a queue, and nothing is dropped. */
 class ChunkWriter {
   readonly #feed: ChunkFeed
   readonly #write: Admitted['write']
+  readonly #keys: Admitted['keys']
   readonly #signal: AbortSignal
   readonly #pace = newPace()
   #changed: AgentTask | undefined
   #writing: Promise<void> | undefined
 
-  constructor(feed: ChunkFeed, write: Admitted['write'], signal: AbortSignal) {
+  constructor(feed: ChunkFeed, { write, keys }: Pick<Admitted, 'write' | 'keys'>, signal: AbortSignal) {
     this.#feed = feed
     this.#write = write
+    this.#keys = keys
     this.#signal = signal
   }
 
@@ -70,7 +83,9 @@ class ChunkWriter {
 
   async #send(made: Made, isFinal: boolean): Promise<void> {
     const startMs = performance.now()
-    const events = [...this.#feed.news(made, isFinal)].map((event) => JSON.stringify(event))
+    const events = [...this.#feed.news(madeWithout(this.#keys(), made, isFinal), isFinal)].map((event) =>
+      JSON.stringify(event),
+    )
     const pauseMs = isFinal ? 0 : this.#pace(startMs)
     for (const body of events) await this.#write({ body })
     if (pauseMs > 0) await pause(systemClock, pauseMs, this.#signal)
