@@ -8,6 +8,7 @@ import {
   type Callable,
   exposedPathOf,
   fail,
+  isSameService,
   matchesPattern,
   mayCall,
   ok,
@@ -19,7 +20,7 @@ import {
 import { definitionsOf, fingerprintAt, fingerprintsOf } from './definitions.ts'
 import { methodRefusal, NOT_CALLABLE, offerRefusal } from './offer.ts'
 import { Permit } from './permit.ts'
-import { type Policy, policyAt } from './policy.ts'
+import { type Policy, policyAt, spellingsOf } from './policy.ts'
 import type { Refusal } from './refusal.ts'
 import * as words from './refusal-words.ts'
 import { type Snapshot, scopeOf, teamsOf } from './snapshot.ts'
@@ -237,8 +238,9 @@ export const unlessRebound = (snapshot: Snapshot, asked: string, service: Catalo
   if (snapshot.rules.size === 0) return ok(service)
   const scope = scopeOf(snapshot, service)
   const name = plainName(asked.slice(asked.lastIndexOf('/') + 1))
-  if (scope.team === '' || name === scope.service || name === '') return ok(service)
-  const hasRules = snapshot.rules.of({ team: scope.team, service: name }).some(({ kind }) => kind !== 'approved')
+  if (scope.team === '' || name === '' || isSameService(scope, { ...scope, service: name })) return ok(service)
+  const spellings = spellingsOf(snapshot, { team: scope.team, service: name })
+  const hasRules = spellings.flatMap((one) => snapshot.rules.of(one)).some(({ kind }) => kind !== 'approved')
   if (!hasRules) return ok(service)
   return fail('forbidden', `${scope.team}/${name} has rules, but this name now leads to another service`)
 }

@@ -5,6 +5,8 @@ import {
   ALL_TOOLS,
   type Allow,
   type AllowedWatcher,
+  adaptedScope,
+  compareText,
   type Disable,
   type EntityRecord,
   type Guard,
@@ -52,6 +54,10 @@ const limitedBy = <R extends Listed>(
   return { limit, listed: listed.filter((rule) => rule.isOfAdmin || kept.has(identityOf(rule))) }
 }
 
+/** Lists are never joined, because that would widen each of them. That of an admin goes before that of the team. */
+const ruling = <R extends Listed>(lists: readonly (Limited<R> | undefined)[]): Limited<R> | undefined =>
+  lists.find((one) => one?.limit.isOfAdmin) ?? lists.find(Boolean)
+
 /** Of callers with different teams or selections. */
 const PERMITS_MAX = 256
 
@@ -78,21 +84,25 @@ export class Policy {
 
   constructor(snapshot: Snapshot, scope: RuleScope, guarding: readonly InForce<Guard>[]) {
     const own = snapshot.rules.of(scope)
+    const bySpelling = spellingsOf(snapshot, scope).map((one) => snapshot.rules.of(one))
     const isOfOneService = scope.team !== '' && scope.service !== ''
-    const all = isOfOneService ? [...snapshot.rules.of({ team: scope.team, service: '' }), ...own] : own
-    const allows = ofKind(own, 'allow').filter((rule) => !hasLapsed(snapshot, rule))
+    const all = isOfOneService ? [...snapshot.rules.of({ team: scope.team, service: '' }), ...bySpelling.flat()] : own
+    const allowsIn = (rules: readonly InForce[]): readonly InForce<Allow>[] =>
+      ofKind(rules, 'allow').filter((rule) => !hasLapsed(snapshot, rule))
     this.scope = { team: scope.team, service: scope.service }
     this.disables = ofKind(all, 'disable')
     this.stop = this.disables.find(({ tools }) => tools === ALL_TOOLS)
-    this.allows = limitedBy<Allow>(own, 'allow', allows)
-    this.watchers = limitedBy<AllowedWatcher>(own, 'watcher', ofKind(own, 'watcher'))
+    this.allows = ruling(bySpelling.map((rules) => limitedBy<Allow>(rules, 'allow', allowsIn(rules))))
+    this.watchers = ruling(
+      bySpelling.map((rules) => limitedBy<AllowedWatcher>(rules, 'watcher', ofKind(rules, 'watcher'))),
+    )
     this.guards = [...new Map(ofKind(all, 'guard').map((rule) => [identityOf(rule), rule])).values()]
     this.guarding = guarding
     this.approved = needsApproval(snapshot) ? new Set(ofKind(own, 'approved')[0]?.fingerprints) : undefined
     this.isEmpty =
       this.disables.length + this.guards.length + guarding.length === 0 &&
       (this.allows ?? this.watchers ?? this.approved) === undefined
-    this.stamp = `${[...all, ...guarding].map(({ timeMs }) => timeMs)} ${allows.length} ${this.approved?.size}`
+    this.stamp = `${[...all, ...guarding].map(({ timeMs }) => timeMs)} ${allowsIn(all).length} ${this.approved?.size}`
   }
 
   /**
@@ -128,28 +138,49 @@ const hasLapsed = ({ cluster }: Snapshot, { caller, timeMs }: InForce<Allow>): b
 interface Derived {
   readonly version: number
   readonly policies: LruMap<string, Policy>
-  /** By the title of the guard's service, and then by its tool. */
+  /** The scopes with rules whose names a watcher would adapt, by the adapted title. */
+  readonly unadapted: ReadonlyMap<string, ReadonlyMap<string, RuleScope>>
+  /** By the adapted title of the guard's service, and then by its tool. */
   readonly guarding: ReadonlyMap<string, ReadonlyMap<string, InForce<Guard>>>
 }
 
 const POLICIES_MAX = 100_000
 const derived = new WeakMap<Snapshot['rules'], Derived>()
 
+const adaptedTitle = (scope: RuleScope): string => titleOfScope(adaptedScope(scope))
+
 const derivedFrom = (rules: Snapshot['rules']): Derived => {
   const known = derived.get(rules)
   if (known?.version === rules.version) return known
   const guarding = new Map<string, Map<string, InForce<Guard>>>()
-  for (const rule of rules.all())
-    if (rule.kind === 'guard') guarding.getOrInsert(titleOfScope(rule.guard), new Map()).set(rule.guard.tool, rule)
-  const now = { version: rules.version, policies: new LruMap<string, Policy>(POLICIES_MAX), guarding }
+  const unadapted = new Map<string, Map<string, RuleScope>>()
+  for (const rule of rules.all()) {
+    if (rule.kind === 'guard') guarding.getOrInsert(adaptedTitle(rule.guard), new Map()).set(rule.guard.tool, rule)
+    if ('isOfAdmin' in rule && adaptedScope(rule).service !== rule.service)
+      unadapted.getOrInsert(adaptedTitle(rule), new Map()).set(rule.service, { team: rule.team, service: rule.service })
+  }
+  const now = { version: rules.version, policies: new LruMap<string, Policy>(POLICIES_MAX), guarding, unadapted }
   derived.set(rules, now)
   return now
+}
+
+/**
+ * Returns the scope, and then the other spellings of its name. Rules under `order_api` also hold for `order-api`, and the other way round,
+ * because a client registers the first and a watcher the second.
+ */
+export const spellingsOf = ({ rules }: Snapshot, scope: RuleScope): readonly RuleScope[] => {
+  const unadapted = derivedFrom(rules).unadapted.get(adaptedTitle(scope))?.values() ?? []
+  const others = [adaptedScope(scope), ...[...unadapted].sort((one, other) => compareText(one.service, other.service))]
+  return [scope, ...others.filter(({ service }) => service !== scope.service)]
 }
 
 export const policyOf = (snapshot: Snapshot, scope: RuleScope): Policy => {
   const { policies, guarding } = derivedFrom(snapshot.rules)
   const title = titleOfScope(scope)
-  return policies.getOrCompute(title, () => new Policy(snapshot, scope, [...(guarding.get(title)?.values() ?? [])]))
+  return policies.getOrCompute(
+    title,
+    () => new Policy(snapshot, scope, [...(guarding.get(adaptedTitle(scope))?.values() ?? [])]),
+  )
 }
 
 interface OfRecord {

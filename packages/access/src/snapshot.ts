@@ -1,6 +1,6 @@
 /** What access reads of a registry, and the names by which rules hold on to its services. */
 import type { Catalog, CatalogService, Cluster, Principal, RuleBook, Vitals } from '@rollcall/core'
-import { ALL_TOOLS, plainName, type RuleScope } from '@rollcall/protocol'
+import { ALL_TOOLS, isSameService, plainName, type RuleScope } from '@rollcall/protocol'
 
 /** The registry of a node is one. Nothing in this package changes it, waits, or reads a clock. */
 export interface Snapshot {
@@ -23,7 +23,7 @@ export const scopeOf = (
 export const serviceIn = (snapshot: Snapshot, { team, service }: RuleScope): CatalogService | undefined =>
   snapshot.catalog
     .resolve({ handle: team, name: service })
-    .services.find((one) => scopeOf(snapshot, one).service === service)
+    .services.find((one) => isSameService(scopeOf(snapshot, one), { team, service }))
 
 /** Returns `TEAM/NAME`, or `TEAM/*` for all services of a team. */
 export const titleOfScope = ({ team, service }: RuleScope): string => `${team}/${service || '*'}`

@@ -6,6 +6,8 @@
  */
 
 import { fail, ok, type Result } from './result.ts'
+import { sha256 } from './sha256.ts'
+import { base16, utf8 } from './text.ts'
 import { foldText, quoteText } from './user-text.ts'
 
 /** Components of the full name of an entity. */
@@ -97,3 +99,32 @@ export const slugOf = (name: string): string =>
     .replace(/^-/, '')
     .slice(0, LABEL_CHARS_MAX)
     .replace(/-$/, '')
+
+const SERVICE_CHARS_MAX = 40
+const HASH_CHARS = 6
+
+/**
+ * Returns the service of a team that a name means, in a watcher's sources, in a rule and in a command. Services have stricter names than
+ * people write: `order_api` means `order-api`, and `db` means `payments-db`. A name that loses more than accents and separators gets a
+ * hash, so that `C++ API` and `C# API` do not become replicas.
+ */
+export const serviceNameOf = (team: string, name: string): string => {
+  if (nameProblem(name) === undefined) return name
+  const plain = foldText(name).normalize('NFKD').replace(/\p{M}/gu, '')
+  const slug = /^[a-z].{2}/.test(slugOf(plain)) ? slugOf(plain) : slugOf(`${team}-${plain}`)
+  if (nameProblem(slug) === undefined && /^[\w ./-]+$/.test(plain)) return slug
+  const start = slug.slice(0, SERVICE_CHARS_MAX - HASH_CHARS - 1).replace(/-$/, '')
+  return `${start}-${base16(sha256(utf8(foldText(name)))).slice(0, HASH_CHARS)}`
+}
+
+type InTeam = { readonly team: string; readonly service: string }
+
+/** Returns a scope with the name that `serviceNameOf` gives. A whole team, and a service without a team, stay as they are. */
+export const adaptedScope = ({ team, service }: InTeam): InTeam => ({
+  team,
+  service: team === '' || service === '' ? service : serviceNameOf(team, service),
+})
+
+export const isSameService = (one: InTeam, other: InTeam): boolean =>
+  one.team === other.team &&
+  (one.service === other.service || adaptedScope(one).service === adaptedScope(other).service)

@@ -1,7 +1,7 @@
 /** A selection names tools of services, such as `payments/ledger,support/desk:get_*`. A token can be limited to one (P14). */
 import type { Reader } from './codec.ts'
 import { LIMITS } from './limits.ts'
-import { foldHandle, handleProblem, plainName } from './names.ts'
+import { foldHandle, handleProblem, isSameService, plainName } from './names.ts'
 import { foreignSyntaxIn, matchesPattern } from './pattern.ts'
 import { fail, ok, type Result } from './result.ts'
 import type { RuleScope } from './rule.ts'
@@ -66,8 +66,8 @@ export const readSelection = (reader: Reader): Selection =>
   })
 
 /** Returns the patterns of the tools that are selected in one service. */
-export const selectedIn = (selection: Selection, { team, service }: RuleScope): readonly string[] =>
-  selection.flatMap((one) => (one.team === team && one.service === service ? one.tools : []))
+export const selectedIn = (selection: Selection, scope: RuleScope): readonly string[] =>
+  selection.flatMap((one) => (isSameService(one, scope) ? one.tools : []))
 
 /** Returns the first item that selects more than `outer` does. A pattern that matches the text of another matches all that it does. */
 export const beyondSelection = (inner: Selection, outer: Selection): Selected | undefined =>

@@ -2,7 +2,6 @@
 
 export { likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
 export { adviceOnStart } from './loop/advice.ts'
-export { serviceNameOf } from './loop/teams.ts'
 export { detectOAuth, detectRemote } from './probes/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
 export { detectStdio } from './probes/stdio.ts'

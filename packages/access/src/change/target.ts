@@ -2,8 +2,10 @@
 import type { CatalogService } from '@rollcall/core'
 import {
   ALL_TOOLS,
+  adaptedScope,
   fail,
   foldHandle,
+  isSameService,
   LIMITS,
   ok,
   plainName,
@@ -12,7 +14,7 @@ import {
   type RuleScope,
 } from '@rollcall/protocol'
 import { fingerprintsOf } from '../definitions.ts'
-import { type Snapshot, scopeOf, titleOfScope } from '../snapshot.ts'
+import { type Snapshot, scopeOf } from '../snapshot.ts'
 
 export interface Target extends RuleScope {
   /** A name or a pattern. `ALL_TOOLS` for the whole service. */
@@ -61,7 +63,9 @@ export const parseTarget = (snapshot: Snapshot, given: string): Result<Target> =
   // A name that has rules means them, even if it now leads to another service.
   const isOwn = asWritten !== undefined && (asWritten.service === '' || snapshot.rules.of(asWritten).length > 0)
   const found = named.ok ? named.value.service : undefined
-  const scope = found === undefined || isOwn ? asWritten : scopeOf(snapshot, found)
+  // A rule can come before its service, and then needs the name that a watcher will give it. A pattern is no such name.
+  const expected = asWritten && !name.includes('*') ? adaptedScope(asWritten) : asWritten
+  const scope = isOwn ? asWritten : found === undefined ? expected : scopeOf(snapshot, found)
   if (scope === undefined && handle === undefined && !whole.ok) return whole
   if (scope === undefined || scope.team === '')
     return fail(
@@ -70,7 +74,8 @@ export const parseTarget = (snapshot: Snapshot, given: string): Result<Target> =
     )
   if (scope.service === '' && tools !== ALL_TOOLS)
     return fail('validation_failed', `name a service for a rule about tools: expected ${scope.team}/NAME:TOOL`)
-  if (scope.service.length > 2 * LIMITS.nameCharsMax) return fail('validation_failed', 'no service has so long a name')
-  const isSame = found !== undefined && titleOfScope(scopeOf(snapshot, found)) === titleOfScope(scope)
+  if (found === undefined && name.length > 2 * LIMITS.nameCharsMax)
+    return fail('validation_failed', 'no service has so long a name')
+  const isSame = found !== undefined && isSameService(scopeOf(snapshot, found), scope)
   return ok({ ...scope, tools, found: isSame ? found : undefined })
 }

@@ -3,6 +3,7 @@
 import type { AssertedJson } from '@rollcall/answers'
 import {
   ALL_TOOLS,
+  adaptedScope,
   type Failure,
   fail,
   foldHandle,
@@ -22,13 +23,15 @@ import { policyOf } from '../policy.ts'
 import { type Snapshot, serviceIn, titleOfScope } from '../snapshot.ts'
 import type { RuleStep } from './service-plan.ts'
 
-/** A name means what it means in `rollcall service allow`. That of a team which does not exist yet stands for itself. */
+/** A name means what it means in `rollcall service allow`. That holds too for a team which does not exist yet. */
 export const scopeNamed = (snapshot: Snapshot, title: string): RuleScope => {
   const target = parseTarget(snapshot, title)
   if (target.ok && target.value.tools === ALL_TOOLS) return { team: target.value.team, service: target.value.service }
   const slash = title.indexOf('/')
   const name = title.slice(slash + 1)
-  return { team: foldHandle(title.slice(0, Math.max(slash, 0))), service: name === '*' ? '' : plainName(name) }
+  const scope = { team: foldHandle(title.slice(0, Math.max(slash, 0))), service: name === '*' ? '' : plainName(name) }
+  // The caller refuses a pattern or a tool here, and must still see it.
+  return /[*:]/.test(name) ? scope : adaptedScope(scope)
 }
 
 /** Reads `TEAM/NAME:TOOL`. Without a colon, the tool is empty. */

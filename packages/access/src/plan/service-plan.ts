@@ -116,8 +116,9 @@ export class ServicePlan {
     this.#stored = snapshot.rules.of(this.scope)
     this.#prunes = prunes
     const { allows, watchers } = policyOf(snapshot, this.scope)
-    this.#planList('allow', allows?.listed)
-    this.#planList('watcher', watchers?.listed)
+    // A list under another spelling of the name has a plan of its own.
+    this.#planList('allow', allows?.limit.service === service ? allows.listed : undefined)
+    this.#planList('watcher', watchers?.limit.service === service ? watchers.listed : undefined)
     this.#planDisables()
     this.#planGuards()
   }

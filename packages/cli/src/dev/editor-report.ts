@@ -1,9 +1,9 @@
 /** What `rollcall dev --import --start` tells about the imported servers: which work, which fail and why, and the editor's entries. */
 import { basename } from 'node:path'
 import type { Service } from '@rollcall/client'
-import { causeOf, cutText } from '@rollcall/protocol'
+import { causeOf, cutText, serviceNameOf } from '@rollcall/protocol'
 import { EDITORS, type EditorName, entryLines, serviceUrlOf } from '@rollcall/utils/editors'
-import { logPrefixOf, serviceNameOf } from '@rollcall/watcher/file'
+import { logPrefixOf } from '@rollcall/watcher/file'
 import { lacksTools, listedNameOf } from '../import/callable.ts'
 import { copyOf, originalOf } from '../import/editors/editor.ts'
 import type { Draft } from '../import/found.ts'

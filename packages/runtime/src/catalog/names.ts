@@ -19,6 +19,7 @@ import {
   plainName,
   type ServiceRecord,
   serviceIn,
+  serviceNameOf,
   slugOf,
 } from '@rollcall/protocol'
 import type { Directory } from '../api/directory.ts'
@@ -69,7 +70,11 @@ const belowTeam = (state: RegistryState, directory: Directory, team: DeveloperId
       ? state.services.all().find((one) => one.developerId === team && one.name === name)
       : directory.resolve({ handle, name })?.entry
   if (holder?.kind === 'record') return { heads: [holder], boundName: name }
-  return { heads: holder?.kind === 'service' ? [holder] : implied(state, name, team) }
+  const heads = holder?.kind === 'service' ? [holder] : implied(state, name, team)
+  if (heads.length > 0 || handle === undefined || name === '' || name.includes(':')) return { heads }
+  // People ask for `order_api` if they have written that into the watcher's file.
+  const adapted = directory.resolve({ handle, name: serviceNameOf(handle, name) })?.entry
+  return { heads: adapted?.kind === 'service' ? [adapted] : [] }
 }
 
 /** A text that is no name may be the DNS label of several, such as `c-helper`. It then means the one that was first (O6). */

@@ -9,6 +9,7 @@ import {
   ID_LABEL,
   lastingProofJson,
   type Signer,
+  serviceNameOf,
   type WatcherProof,
   watcherProofJson,
 } from '@rollcall/protocol'
@@ -16,7 +17,7 @@ import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
 import { withOwners } from './description.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'
-import { NAME_LABEL, serviceNameOf, type TeamAccess } from './teams.ts'
+import { NAME_LABEL, type TeamAccess } from './teams.ts'
 
 export interface FleetIdentity {
   readonly seed: Uint8Array

@@ -1,16 +1,6 @@
 /** Decides for which team a watcher lists a target, and so with which of its tokens. */
 import type { Team, Token } from '@rollcall/client'
-import {
-  base16,
-  compareText,
-  foldText,
-  ID_LABEL,
-  nameProblem,
-  quoteText,
-  sha256,
-  slugOf,
-  utf8,
-} from '@rollcall/protocol'
+import { compareText, foldText, ID_LABEL, quoteText, serviceNameOf } from '@rollcall/protocol'
 import { UsageError } from '../input.ts'
 import { keyOf, type Target } from '../target.ts'
 
@@ -103,22 +93,6 @@ const lacking = (teams: readonly TeamAccess[], name: string): string => {
 export const checkPlaces = ({ teams = [], places = {} }: TeamsInit): void => {
   const unknown = Object.keys(places).find((name) => !teams.some(({ team }) => team.name === name))
   if (unknown !== undefined) throw new UsageError(`${lacking(teams, unknown)}.`)
-}
-
-const SERVICE_CHARS_MAX = 40
-
-const HASH_CHARS = 6
-
-/**
- * Returns the name of the service of a target. Services have stricter names than entities: `db` becomes `payments-db`. A
- * name that loses more than accents and separators gets a hash, so that `C++ API` and `C# API` do not become replicas.
- */
-export const serviceNameOf = (team: string, name: string): string => {
-  const plain = foldText(name).normalize('NFKD').replace(/\p{M}/gu, '')
-  const slug = /^[a-z].{2}/.test(slugOf(plain)) ? slugOf(plain) : slugOf(`${team}-${plain}`)
-  if (nameProblem(slug) === undefined && /^[\w ./-]+$/.test(plain)) return slug
-  const start = slug.slice(0, SERVICE_CHARS_MAX - HASH_CHARS - 1).replace(/-$/, '')
-  return `${start}-${base16(sha256(utf8(foldText(name)))).slice(0, HASH_CHARS)}`
 }
 
 /** Leaves out a target whose adapted name would make it a replica of something else, and reports it. */
