@@ -14,6 +14,11 @@ const notOffered = (message: string, setting: string): Refusal =>
 export const NOT_CALLABLE: Refusal = notOffered('its owner has not made it callable', 'callable')
 const TOOL_NOT_OFFERED = notOffered('its owner does not offer this tool', 'callable.tools')
 const ONLY_TOOLS = notOffered('the owner of this service offers only its tools', 'callable.resources')
+const OUTLASTS = refusal(
+  'not_offered',
+  'this method would set up something that outlasts the request, and that no rule could end',
+  'Poll for the events instead, or ask the owner for direct access to the server.',
+)
 const NOT_WHOLE = refusal(
   'not_allowed',
   'prompts and resources are only for callers who may use the whole service',
@@ -53,10 +58,20 @@ const UNDER_APPROVAL: ReadonlySet<string> = new Set([
   ...['prompts/list', 'prompts/get', 'completion/complete', 'tasks/list', 'skills/list', 'skills/get'],
 ])
 
+/**
+ * A server would go on delivering to a webhook after the caller's token is revoked or the service is disabled, and no node could end that.
+ * What `resources/subscribe` and `subscriptions/listen` deliver comes through a node, and ends there.
+ */
+const outlastsRequest = (method: string): boolean =>
+  method !== 'resources/subscribe' &&
+  /subscri|webhook|callback|pushnotif|register|schedul|trigger/i.test(method.replace(/[^a-z]/gi, '')) &&
+  !/\/(?:list|get|delete|remove|cancel|unsubscribe|unregister)$/.test(method)
+
 /** Returns why an MCP method does not pass. @param permit undefined if no rule concerns the service. */
 export const methodRefusal = (callable: Callable, permit: Permit | undefined, method: string): Refusal | undefined => {
   if (FOR_TOOLS.has(method)) return undefined
   if (callable.resources !== true) return ONLY_TOOLS
+  if (outlastsRequest(method)) return OUTLASTS
   if (permit?.isWhole === false) return NOT_WHOLE
   return permit?.approved === undefined || UNDER_APPROVAL.has(method) ? undefined : UNKNOWN_METHOD
 }

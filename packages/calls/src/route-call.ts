@@ -16,9 +16,12 @@ import type { Failure } from '@rollcall/protocol'
 import { compareText, fail, ok, type Result } from '@rollcall/protocol'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
-const rankOf = ({ subject }: Principal, entity: EntityView): string =>
+export const hashFor = ({ subject }: Principal, entity: EntityView): string =>
+  createHash('sha256').update(`${entity.id} ${subject}`).digest('hex')
+
+const rankOf = (caller: Principal, entity: EntityView): string =>
   `${Number(!isRouted(entity) || entity.record.profile.callable?.obstacle !== undefined)}${routeRankOf(entity)}` +
-  (isRouted(entity) ? createHash('sha256').update(`${entity.id} ${subject}`).digest('hex') : '')
+  (isRouted(entity) ? hashFor(caller, entity) : '')
 
 /** Returns the instances that permit the request: healthy ones, then suspects, then those to which no call passes. */
 export const inOrderFor = <Choice extends { readonly entity: EntityView }>(

@@ -27,9 +27,10 @@ import { standIn } from '../logins/stand-in.ts'
 import { cachedFingerprint, toolsOf } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
-import type { Dispatcher } from './dispatch.ts'
+import type { Dispatch, Dispatcher } from './dispatch.ts'
 import { FrameReader } from './frames.ts'
 import { Guards, guardsOf } from './guards.ts'
+import { toOneInstance } from './one-instance.ts'
 import { isAgent, type Pin, pinnedChoices, pinOfTask, unlessGone } from './pinned.ts'
 
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
@@ -67,7 +68,7 @@ export class CallSender {
       const refusal = allowed.ok ? await this.#guards.refusalOf(call, message, service, guards) : beforeSending(allowed)
       if (refusal !== undefined) return signal.aborted ? signal.reason : refusal
     }
-    const result = await this.#dispatcher.dispatch({
+    const dispatch: Dispatch<CallOutcome> = {
       service,
       signal,
       tunnelWaitMs: pin?.tunnelWaitMs,
@@ -76,7 +77,11 @@ export class CallSender {
         isReplacedAt(registry, { caller, service }, choice.entity)
           ? Promise.resolve(pin ? notRun(pin.gone.code, OTHER_ACCOUNT) : REPLACED)
           : this.#sendTo(choice, call, hasOthers),
-    })
+    }
+    const isQuestion = call.asksFor !== undefined
+    const result = await this.#dispatcher.dispatch(
+      isQuestion ? toOneInstance(this.#dispatcher, caller, dispatch) : dispatch,
+    )
     if (result.ok || result.code !== 'login_required')
       return unlessGone(registry, this.#dispatcher, { service, pin }, result)
     const refusal = reworded(result, withLoginLink(this.#host, this.#dispatcher, { caller, service }, result))

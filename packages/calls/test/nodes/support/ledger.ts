@@ -25,6 +25,7 @@ export const startLedger = async () => {
     methods: [],
     /** Replaces the result of each call. */
     answer: undefined,
+    hasSessions: true,
     sessions: new Set(),
     onStream: (response) => response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders(),
   }
@@ -61,7 +62,10 @@ export const startLedger = async () => {
       (await (state.results[method] ?? results[method])?.(params, request.headers, body)) ??
       (method === 'ping' ? {} : undefined)
     const error = result === undefined ? { code: -32601, message: 'Method not found' } : undefined
-    response.writeHead(200, { 'content-type': 'application/json', 'mcp-session-id': session })
+    response.writeHead(200, {
+      'content-type': 'application/json',
+      ...(state.hasSessions && { 'mcp-session-id': session }),
+    })
     response.end(JSON.stringify({ jsonrpc: '2.0', id, result, error }))
   })
   await once(http.listen(0, '127.0.0.1'), 'listening')
