@@ -24,8 +24,20 @@ export const LoggedCallSchema = Type.Object({
   service: Type.String(),
   tool: Type.String({ description: 'Or the MCP method. For the relay, relay/ and the HTTP method.' }),
   outcome: Type.String({
-    description: 'ok, tool_error, canceled or the code of an error. unfinished: it runs, or its node crashed.',
+    description:
+      'ok, tool_error, canceled or the code of an error. unfinished: it or its task runs, or its node crashed. continued: a later call about a task that goes on.',
   }),
+  task: Type.Optional(
+    Type.String({
+      description:
+        'Present if the call has begun a task that outlasted it: open, completed, failed, rejected, canceled or lost. Outcome and duration are those of the task.',
+    }),
+  ),
+  from_watcher: Type.Optional(
+    Type.Boolean({
+      description: 'The node at which the task began is away, so the line has only what its watcher says.',
+    }),
+  ),
   refusal: Type.Optional(
     Type.String({
       description:
@@ -75,7 +87,7 @@ export const CallSummarySchema = Type.Object({
   instances: Type.Optional(
     Type.Array(
       Type.Object({ service: Type.String(), ...INSTANCE, ...COUNTS, mean_ms: Type.Integer(), max_ms: Type.Integer() }),
-      { description: 'The 200 with the most calls. By service, and there the slowest first.' },
+      { description: 'The 200 with the most calls that have ended. By service, and there the slowest first.' },
     ),
   ),
   uncalled: Type.Optional(

@@ -12,8 +12,10 @@ import {
   calledTool,
   isListening,
   isRequest,
+  loggedOutcome,
   mayHaveRun,
   notRun,
+  parseHandle,
 } from '@rollcall/protocol'
 import { LruMap, ShortLivedMap } from '@rollcall/utils'
 import { cancellation, withTask } from './begun-tasks.ts'
@@ -24,6 +26,7 @@ import { ResourceLinks } from './resource-links.ts'
 import { inOrderFor, instancesOf } from './route-call.ts'
 import { onRulesOf } from './rule-changes.ts'
 import type { Dispatcher } from './sending/dispatch.ts'
+import type { NodeFrame } from './sending/frames.ts'
 import { CallSender } from './sending/sender.ts'
 import { skillOf } from './tool-id.ts'
 import type { Caller, McpCall } from './tools.ts'
@@ -76,17 +79,24 @@ export class Calls {
     const method = message !== undefined && isRequest(message) ? message.method : undefined
     const name = calledTool(message) ?? (method === undefined || UNLOGGED.test(method) ? undefined : method)
     if (name === undefined) return this.#limited(call, service)
-    const { id, end } = this.#recorder.begin(call, { service, name })
+    const { id, end, noteTask } = this.#recorder.begin(call, { service, name })
     const met: Met = {}
+    let open: NodeFrame['open']
     const logged: McpCall = {
       ...call,
       callId: id,
       onServed: (entity) => Object.assign(met, { served: met.served ?? entity }),
       onGuarded: (guard) => Object.assign(met, { guard }),
+      onTask: (task) => noteTask(parseHandle(task)?.own ?? ''),
+      onFrame: (frame) => {
+        open = frame.open ?? open
+        if (frame.open?.isNew === true) noteTask(frame.open.key)
+        return call.onFrame(frame)
+      },
     }
     const denial = scopeRefusal(call.caller)
     const result = denial ? beforeSending(denial) : await this.#limited(logged, service).catch(endWith(end))
-    if (result.ok) end(result.value, undefined, met)
+    if (result.ok) end(loggedOutcome(result.value, open), undefined, met)
     else end(result === CANCELED ? 'canceled' : result.code, result, met)
     return result
   }
@@ -138,6 +148,7 @@ export class Calls {
     const onTask = (id: string): void => {
       task = id
       this.#streams.add(ending)
+      call.onTask?.(id)
     }
     try {
       const result = await this.#sender.send({ ...call, signal: ending.signal, onTask }, service)

@@ -12,6 +12,7 @@ import { logRoutes } from './api/log.ts'
 import { ownerRoutes } from './api/owners.ts'
 import { ruleRoutes } from './api/rules.ts'
 import { standInRoute } from './api/stand-in.ts'
+import { taskEndsRoute } from './api/task-ends.ts'
 import { taskRoutes } from './api/tasks.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Approvals } from './approval/approvals.ts'
@@ -25,6 +26,7 @@ import { CallLog } from './log/call-log.ts'
 import { Gaps } from './log/gaps.ts'
 import { MergedLog } from './log/merge.ts'
 import { CallRecorder } from './log/recorder.ts'
+import { LoggedEnds } from './log/task-ends.ts'
 import { Connections } from './logins/connections.ts'
 import { loginLinkOf, redirectUriOf } from './logins/links.ts'
 import { mcpRoutes } from './mcp/routes.ts'
@@ -52,6 +54,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const gaps = await Gaps.open(host)
   const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
   const recorder = new CallRecorder(host, log)
+  const ends = await LoggedEnds.open(host, log, recorder)
   const relay = new Relay({ ...host, address, recorder, mayRead: (principal) => access.admits(principal) })
   const dispatcher = new Dispatcher(host.clock, relay)
   const calls = new Calls(host, dispatcher, recorder)
@@ -79,6 +82,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       ...toolRoutes(tools),
       callRoute(tools),
       ...taskRoutes(tools),
+      taskEndsRoute(ends, host.verifier),
       callableRoute(callability, watches),
       ...ownerRoutes(dispatcher, redirectUriOf(host)),
       ...adminRuleRoutes,
@@ -113,11 +117,11 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
       watches.stop()
       return relay.stop()
     },
-    answer: (body) => answerPeer(body, log, calls, callability),
+    answer: (body) => answerPeer(body, log, calls, callability, ends),
     stop: () => {
       reserved?.release()
       offers.stop()
-      return gaps.stop().then(() => log.stop())
+      return Promise.all([gaps.stop(), ends.stop()]).then(() => log.stop())
     },
   }
 }

@@ -1,6 +1,6 @@
 /**
  * What nodes ask each other: for lines of their logs, to cancel a call, for the service behind a link, and whether a service is callable.
- * They also tell each other who holds a session.
+ * They also tell each other who holds a session, and which tasks have ended.
  */
 import { type NodeId, parseServiceId, type ServiceId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
@@ -9,6 +9,7 @@ import type { Calls } from './calls.ts'
 import type { CallsHost } from './host.ts'
 import type { CallLog } from './log/call-log.ts'
 import { Filter, fromBytes, Page, toBytes } from './log/line.ts'
+import { KnownEnd, type LoggedEnds } from './log/task-ends.ts'
 
 const Question = Type.Object({
   find: Type.Optional(Filter),
@@ -16,6 +17,7 @@ const Question = Type.Object({
   session: Type.Optional(Type.Object({ key: Type.String({ maxLength: 64 }), holder: Type.String({ maxLength: 64 }) })),
   link: Type.Optional(Type.String()),
   callable: Type.Optional(Type.String()),
+  ends: Type.Optional(Type.Array(KnownEnd)),
 })
 const Linked = Type.Object({ service: Type.String() })
 const Passes = Type.Object({ passes: Type.Literal(true) })
@@ -27,8 +29,10 @@ export const answerPeer = async (
   log: CallLog,
   calls: Calls,
   callability: Callability,
+  loggedEnds: LoggedEnds,
 ): Promise<Uint8Array> => {
-  const { find, cancel, session, link, callable = '' } = fromBytes(Question, body) ?? {}
+  const { find, cancel, session, link, ends, callable = '' } = fromBytes(Question, body) ?? {}
+  if (ends !== undefined) return toBytes(await loggedEnds.join(ends))
   const service = parseServiceId(callable)
   if (service !== undefined)
     return toBytes({ passes: callability.stateOf(callability.registry.catalog.entities(service))?.callable })

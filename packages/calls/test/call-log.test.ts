@@ -4,6 +4,7 @@ import { rowsOf } from '@rollcall/module'
 import { ManualClock, MemoryStore } from '@rollcall/testkit'
 import { CallLog } from '../src/log/call-log.ts'
 import { MergedLog } from '../src/log/merge.ts'
+import { LoggedEnds } from '../src/log/task-ends.ts'
 import { uncalledJson } from '../src/log/usage.ts'
 
 const CALL = { subject: 'token:1', note: '', address: '', team: '', service: 'ledger' }
@@ -21,7 +22,7 @@ test('a call that was running at a crash stays in the log, and later lines follo
   crashed.begin({ ...CALL, tool: 'first' })
   await host.clock.advanceAsync(200)
   const log = await CallLog.open(host)
-  log.begin({ ...CALL, tool: 'second' })({ outcome: 'ok', durationMs: 1 })
+  log.begin({ ...CALL, tool: 'second' }).end({ outcome: 'ok', durationMs: 1 })
   const { lines } = await log.find({ sinceMs: 0, limit: 10 })
   assert.deepEqual(
     lines.map(({ tool, outcome }) => `${tool} ${outcome}`),
@@ -39,6 +40,26 @@ test('R11: the log is bounded by size and by age', async () => {
   log.begin({ ...CALL, tool: 'd' })
   await host.clock.advanceAsync(60_000)
   assert.deepEqual(await toolsIn(log), ['d'])
+})
+
+test('R11a: only an instance of the called service ends a task, and only its first report counts', async () => {
+  const host = await newHost()
+  const log = await CallLog.open(host)
+  const nobody = () => undefined
+  const alone = { ...host, registry: { cluster: { nodeId: 'a' } }, peers: { connected: () => [] } }
+  const ends = await LoggedEnds.open(alone, log, { count: nobody, printEnd: nobody })
+  const line = log.begin({ ...CALL, tool: 'ask' })
+  line.noteTask('key')
+  line.end({ task: 'open' })
+  const report = async (from, state) => {
+    const reporting = { team: '', service: 'ledger', instance: { id: 'one', name: '' }, ...from }
+    await ends.take(reporting, [{ key: 'key', state, ago_ms: 0 }])
+    return (await log.find({ sinceMs: 0, limit: 10 })).lines.map(({ task }) => task)
+  }
+  assert.deepEqual(await report({ service: 'payroll' }, 'completed'), ['open'])
+  assert.deepEqual(await report({ team: 'other' }, 'completed'), ['open'])
+  assert.deepEqual(await report({}, 'failed'), ['failed'])
+  assert.deepEqual(await report({}, 'completed'), ['failed'])
 })
 
 test('services beyond the busiest 200 count as called, and a full log shortens the time without calls', async () => {

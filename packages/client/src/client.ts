@@ -38,6 +38,9 @@ import {
   type ProviderAnswer,
   type Signer,
   signKeyProof,
+  TASK_ENDS_PATH,
+  type TaskEnd,
+  taskEndsBytes,
 } from '@rollcall/protocol'
 import {
   type Cluster,
@@ -426,6 +429,20 @@ export class RollcallClient extends CallClient {
   async endedCallers(callers: readonly string[], options: CallOptions = {}): Promise<JsonObject> {
     const body = JSON.stringify({ callers })
     return objectAt(await this.#send({ method: 'POST', path: '/v1/connections/ended', body, ...options }), 'ended')
+  }
+
+  /** For watchers. The signer is that of the instance. A node of 0.6.0 lacks the route, so the others are tried too. */
+  async reportTaskEnds(instance: string, reported: readonly TaskEnd[]): Promise<void> {
+    const ends = JSON.stringify(reported)
+    const signature = formatSignature(this.#requireSigner().sign(taskEndsBytes(instance, ends)))
+    const body = JSON.stringify({ instance, ends, signature })
+    const registries = this.#failover.inOrder
+    for (const registry of registries) {
+      this.#failover.prefer(registry)
+      const outcome = await this.#failover.request({ method: 'POST', path: TASK_ENDS_PATH, body })
+      if (outcome.ok) return
+      if (outcome.error.http !== 404 || registry === registries.at(-1)) throw outcome.error
+    }
   }
 
   async #change<T>(method: 'POST' | 'PUT', path: string, body: object, adminToken?: string): Promise<T> {

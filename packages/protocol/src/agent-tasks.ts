@@ -8,8 +8,8 @@ import { utf8 } from './text.ts'
 export const AGENT_TOOL = {
   /** Of the one tool of an agent without skills. */
   onlyName: 'ask',
-  /** Editors end a call after a minute or more. */
-  waitMs: 45_000,
+  /** Many load balancers end a request after 30 s, and the caller must have the id of its task by then. */
+  waitMs: 25_000,
   inputSchema: {
     type: 'object',
     properties: {

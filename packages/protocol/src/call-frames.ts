@@ -43,6 +43,8 @@ export interface Frame<Body = string | readonly string[]> {
   readonly facts?: ResultFacts | undefined
   /** Only the last frame has it. */
   readonly outcome?: CallOutcome | undefined
+  /** Beside the outcome, if a task goes on after the call. `isNew`: this call has begun it, and the watcher will report its end. */
+  readonly open?: { readonly key: string; readonly isNew: boolean } | undefined
 }
 
 /** So that one result does not push the links of all other callers out of a node's memory. */

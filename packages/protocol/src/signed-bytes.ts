@@ -32,6 +32,7 @@ export const DOMAINS = {
   rule: 'rollcall/rule/1',
   handover: 'rollcall/handover/1',
   child: 'rollcall/child/1',
+  task_ends: 'rollcall/task-ends/1',
 } as const
 export type Domain = (typeof DOMAINS)[keyof typeof DOMAINS]
 

@@ -5,6 +5,7 @@ import type { Access } from './logins/access.ts'
 import type { Offer } from './own-address/offered.ts'
 import type { CalledServer, Link } from './sessions/called-server.ts'
 import type { Session } from './sessions/session.ts'
+import type { TaskEnds } from './tasks/task-ends.ts'
 import type { TaskIds } from './tasks/task-ids.ts'
 
 export interface Incoming {
@@ -21,6 +22,7 @@ export interface Admitted extends Incoming {
   /** Present if the server gets anything that depends on the caller. */
   readonly access: Access | undefined
   readonly taskIds: TaskIds
+  readonly taskEnds: TaskEnds
   /** As of now, because a stream can outlive the offer with which it began. */
   offer(): Offer
   /** The secrets that `write` masks. */

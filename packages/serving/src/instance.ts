@@ -14,9 +14,12 @@ import {
   isListening,
   type JsonObject,
   type LoginRequest,
+  loggedOutcome,
   type NotRun,
   notRun,
+  OUTCOME_OF_TASK,
   ok,
+  parseHandle,
   type Result,
   traceIn,
   unclearRequest,
@@ -43,6 +46,8 @@ import type { LocalServer } from './sessions/local-server.ts'
 import { allReleased, atMost, SessionPool } from './sessions/pool.ts'
 import { ANYBODY } from './skills/known-skills.ts'
 import { SkillReader } from './skills/skill-reader.ts'
+import { EndReports, type Reporter } from './tasks/end-reports.ts'
+import { begunBy, type EndedTask, TaskEnds } from './tasks/task-ends.ts'
 import { TaskIds } from './tasks/task-ids.ts'
 import type { Api, ServedTarget, ServerDescription, WatcherCall } from './types.ts'
 
@@ -66,7 +71,7 @@ export interface ServerObserver {
 }
 
 /** The entry of the watcher, as of now. */
-export interface ServedEntry {
+export interface ServedEntry extends Reporter {
   readonly id: EntityId
   readonly team: DeveloperId
   readonly logins: ServerLogins
@@ -104,6 +109,8 @@ export class ServedInstance {
   readonly #accounts: Accounts
   readonly #loginSteps = new ConcurrencyLimit('steps of logins', 128, 256)
   readonly #taskIds: TaskIds
+  readonly #taskEnds: TaskEnds
+  readonly #endReports: EndReports
   /** They outlive the sessions, because a change of a header or a timeout does not end them at the agent. */
   readonly #tasks: AgentTasks
   #current: { readonly path: string | undefined; readonly server: CalledServer } | undefined
@@ -119,7 +126,9 @@ export class ServedInstance {
     const server = (): CalledServer => this.#server(entry.description().agent !== undefined)
     this.#accounts = new Accounts({ instance, team, logins, store, clock, sessions, server, onReaderChange })
     this.#taskIds = new TaskIds(instance, entry.taskKey, () => entry.target().address)
-    this.#tasks = new AgentTasks(this.#taskIds, clock)
+    this.#taskEnds = new TaskEnds(clock, (ended) => this.#onTaskEnd(ended))
+    this.#endReports = new EndReports(clock, entry)
+    this.#tasks = new AgentTasks(this.#taskIds, clock, this.#taskEnds)
     this.#skills = new SkillReader(clock, logins)
   }
 
@@ -151,10 +160,13 @@ export class ServedInstance {
     }
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true
     this.#accounts.stop()
-    return this.retire().then(() => this.#tasks.stop())
+    await this.retire()
+    this.#taskEnds.stop()
+    this.#tasks.stop()
+    await this.#endReports.stop()
   }
 
   /** Writes the answer, or returns the failure that ends it. Never rejects. */
@@ -162,21 +174,27 @@ export class ServedInstance {
     const { clock } = this.#host
     const [atMs, startedMs] = [clock.wallMs(), clock.monotonicMs()]
     let last: Frame | undefined
+    let named: string | undefined
     const noting: Incoming['write'] = (frame) => {
       last = frame
+      named ??= frame.task
       return write(frame)
     }
     const served = await this.#pipeline.serve({ envelope, signal, write: noting }, () => last === undefined)
     const failure = served === 'answered' ? undefined : served
     const { callId: id, caller, session, message, headers } = envelope
     if (id === undefined && (session.kind === 'client' || isListening(envelope))) return failure
+    // A task whose id has reached the node also goes on if its call has broken off.
+    const begun = last?.outcome === undefined ? parseHandle(named)?.own : last.open?.isNew && last.open.key
+    if (begun && id !== undefined) this.#tasks.followToEnd(begun, begunBy(envelope, startedMs))
+    const answered = last?.outcome && loggedOutcome(last.outcome, last.open)
     this.#entry.onCall({
       id,
       caller,
       tool: cutText(calledTool(message) ?? message?.method ?? '', NAME_CHARS_MAX),
       traceparent: (traceIn(message?.params._meta) ?? traceIn(headers))?.traceparent,
       at: new Date(atMs).toISOString(),
-      outcome: last?.outcome ?? (signal.aborted ? 'canceled' : (failure?.code ?? 'call_interrupted')),
+      outcome: answered ?? (signal.aborted ? 'canceled' : (failure?.code ?? 'call_interrupted')),
       duration_ms: Math.round(clock.monotonicMs() - startedMs),
     })
     return failure
@@ -209,6 +227,22 @@ export class ServedInstance {
     if (!withSkills || 'code' in offer || offer.callable.resources !== true) return { tools }
     if (this.#trouble(offer) !== undefined || this.#entry.description().agent !== undefined) return { tools }
     return { tools, ...(await this.#skills.report(this.#server(false), approved)) }
+  }
+
+  /** Every task that has outlasted its first call ends here, once. */
+  #onTaskEnd({ key, state, call }: EndedTask): void {
+    if (call?.envelope.callId === undefined) return this.#endReports.add({ key, state })
+    const { clock } = this.#host
+    const { callId: id, caller, callerName = '', headers } = call.envelope
+    const durationMs = Math.round(clock.monotonicMs() - call.startedMs)
+    const logged = { id, caller, tool: cutText(call.tool, NAME_CHARS_MAX), duration_ms: durationMs }
+    this.#endReports.add({ key, state, call: { ...logged, note: cutText(callerName, NAME_CHARS_MAX) } })
+    this.#entry.onCall({
+      ...logged,
+      traceparent: traceIn(headers)?.traceparent,
+      at: new Date(clock.wallMs() - durationMs).toISOString(),
+      outcome: OUTCOME_OF_TASK[state],
+    })
   }
 
   #admit({ envelope, signal, write }: Incoming): Admitted | CallFailure {
@@ -245,7 +279,7 @@ export class ServedInstance {
       isStream && offerRefusal(offer().callable, tool, teams) ? undefined : write(frameWithout(keys(), frame))
     const taskIds = this.#taskIds
     taskIds.areLasting = envelope.tasksLast === true
-    return { envelope, signal, write: toCaller, server, access, taskIds, offer, keys }
+    return { envelope, signal, write: toCaller, server, access, taskIds, taskEnds: this.#taskEnds, offer, keys }
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */

@@ -34,7 +34,7 @@ export const tokenSubjectIn = (text: string): string | undefined => {
 
 /** A refusal is a rule at work, and no failure. */
 export const kindOfOutcome = (outcome: string): 'ok' | 'refused' | 'failed' | 'unfinished' => {
-  if (outcome === 'ok' || outcome === 'resumable') return 'ok'
+  if (outcome === 'ok' || outcome === 'resumable' || outcome === 'continued') return 'ok'
   if (outcome === 'unfinished') return outcome
   return outcome === 'forbidden' ? 'refused' : 'failed'
 }

@@ -14,10 +14,10 @@ import {
 } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import { LIMITS, ok, type Result } from '@rollcall/protocol'
+import { callJson } from '../log/call-json.ts'
 import { AGE_MS_MAX, type Filter, PAGE_MAX, titleIn } from '../log/line.ts'
 import { callerFilter } from '../log/matches.ts'
 import { FIRST_CURSOR, type Merged, type MergedLines, type MergedLog, parseCursor } from '../log/merge.ts'
-import { guardJson } from '../log/recorder.ts'
 import { instancesJson, uncalledJson } from '../log/usage.ts'
 import type { OfferedServices } from '../offered-services.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
@@ -44,7 +44,7 @@ const FILTERS = {
 
 const CURSOR = field.convert(
   field.text(8_000, {
-    description: `${FIRST_CURSOR}, or the last next_cursor. Returns each call once, when it has ended.`,
+    description: `${FIRST_CURSOR}, or the last next_cursor. Returns each call when it has ended, and again with the same id when a task that has outlasted it has.`,
   }),
   (text, name) => {
     const cursor = text === '' ? undefined : parseCursor(text)
@@ -73,7 +73,7 @@ export const logRoutes = (log: MergedLog, offers: OfferedServices): readonly Rou
       if (!filter.ok) return filter
       const found = await (cursor === undefined ? log.latest(filter.value) : log.after(filter.value, cursor))
       return ok({
-        calls: found.lines.map((line) => callJson(call.context.registry, line)),
+        calls: found.lines.map((line) => lineJson(call.context.registry, line)),
         has_more: found.hasMore,
         ...('cursor' in found && { next_cursor: found.cursor }),
         ...missingJson(found),
@@ -154,22 +154,9 @@ const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unans
   gaps: gaps.map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) })),
 })
 
-const callJson = (registry: Registry, line: MergedLines['lines'][number]): LoggedCallJson => {
-  const { atMs, subject, note, address, tool, outcome = 'unfinished', durationMs, traceparent, node } = line
-  return {
-    // Release 0.3 wrote no id.
-    id: line.id ?? `${node.node_id.slice(-10)}-${line.number}`,
-    at: isoTime(atMs),
-    actor: { subject, note, address },
-    service: titleIn(registry, line),
-    tool,
-    outcome,
-    ...(line.refusal && { refusal: line.refusal }),
-    ...(line.instance && { instance: line.instance }),
-    ...(line.guard && { guard: guardJson(line.guard) }),
-    ...(line.requestId && { request_id: line.requestId }),
-    ...(durationMs !== undefined && { duration_ms: durationMs }),
-    ...(traceparent !== undefined && { traceparent }),
-    node,
-  }
-}
+const lineJson = (registry: Registry, line: MergedLines['lines'][number]): LoggedCallJson => ({
+  ...callJson(registry, line),
+  // Release 0.3 wrote no id.
+  id: line.id ?? `${line.node.node_id.slice(-10)}-${line.number}`,
+  node: line.node,
+})

@@ -1,5 +1,6 @@
 /** The lines of the calls that entered at this node, on its disk (R11). */
 import { WriteBehind } from '@rollcall/utils'
+import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import type { CallsHost } from '../host.ts'
 import {
   AGE_MS_MAX,
@@ -29,11 +30,25 @@ const PAGE_BYTES = 512 * 1024
 const TRIM_BATCH = 1_000
 
 const keyOf = (number: number): string => String(number).padStart(16, '0')
+const FIRST_KEY = keyOf(0)
+
+/** Leads from a task to the line of the call that began it. These rows sort before the lines. */
+const TaskRow = Type.Object({ taskKey: Type.String(), line: Type.Integer() })
+const keyOfTask = (taskKey: string): string => `#task/${taskKey}`
+
+type Row = Line | Static<typeof TaskRow>
+type Ending = Pick<Line, 'outcome' | 'durationMs' | 'refusal' | 'instance' | 'guard' | 'task'>
+
+/** The line of a call that runs. */
+export interface OpenLine {
+  noteTask(key: string): void
+  end(ending: Ending): void
+}
 
 export class CallLog {
   readonly #host: LogHost
   readonly #linesMax: number
-  readonly #writer: WriteBehind<Line>
+  readonly #writer: WriteBehind<Row>
   /** The numbers of the calls that have not ended, in ascending order. */
   readonly #running = new Set<number>()
   #next = 0
@@ -45,7 +60,7 @@ export class CallLog {
 
   static async open(host: LogHost, linesMax: number = LINES_MAX): Promise<CallLog> {
     const log = new CallLog(host, linesMax)
-    for await (const row of host.rows.values({ reverse: true })) {
+    for await (const row of host.rows.values({ reverse: true, from: FIRST_KEY })) {
       log.#next = (fromBytes(Line, row)?.number ?? -1) + 1
       if (log.#next > 0) break
     }
@@ -63,20 +78,52 @@ export class CallLog {
     })
   }
 
-  /** Logs a call at its start, so that a crash leaves a trace of it. Returns the function that adds its end. */
-  begin(
-    call: Omit<Line, 'number' | 'atMs'>,
-  ): (end: Pick<Line, 'outcome' | 'durationMs' | 'refusal' | 'instance' | 'guard'>) => void {
+  /** Logs a call at its start, so that a crash leaves a trace of it. */
+  begin(call: Omit<Line, 'number' | 'atMs'>): OpenLine {
+    const added = this.add(call)
+    if (added === undefined) return { noteTask: () => undefined, end: () => undefined }
+    let line = added
+    this.#running.add(line.number)
+    return {
+      noteTask: (taskKey) => {
+        // A call begins one task. Further keys would leave rows that nothing deletes.
+        if (line.taskKey !== undefined) return
+        line = { ...line, taskKey }
+        this.replace(line)
+        this.#writer.set(keyOfTask(taskKey), { taskKey, line: line.number })
+      },
+      end: (ending) => {
+        this.replace({ ...line, ...ending })
+        this.#running.delete(line.number)
+      },
+    }
+  }
+
+  /** Returns undefined if too many lines wait for the disk. */
+  add(fields: Omit<Line, 'number' | 'atMs'>): Line | undefined {
     const { clock, metrics } = this.#host
     if (this.#writer.waiting.size >= WAITING_MAX)
-      return () => metrics.count('dropped_total', { queue: 'call_log', reason: 'full' })
-    const line = { ...call, number: this.#next++, atMs: Math.round(clock.wallMs()) }
-    this.#write(line)
-    this.#running.add(line.number)
-    return (end) => {
-      this.#write({ ...line, ...end })
-      this.#running.delete(line.number)
-    }
+      return void metrics.count('dropped_total', { queue: 'call_log', reason: 'full' })
+    const line = { ...fields, number: this.#next++, atMs: Math.round(clock.wallMs()) }
+    this.replace(line)
+    return line
+  }
+
+  /** Returns the line of the call that has begun this task, unless another node has it. */
+  async lineOfTask(taskKey: string): Promise<Line | undefined> {
+    const row = await this.#firstFrom(keyOfTask(taskKey), TaskRow)
+    const line = row?.taskKey === taskKey ? await this.#firstFrom(keyOf(row.line), Line) : undefined
+    return line?.taskKey === taskKey ? line : undefined
+  }
+
+  isRunning({ number }: Line): boolean {
+    return this.#running.has(number)
+  }
+
+  /** Resolves when all lines are on the disk. @throws Error */
+  async flush(): Promise<void> {
+    await this.#writer.flush()
+    if (this.#writer.isFailing) throw new Error('the log of calls cannot be written')
   }
 
   /** Returns the newest lines first, unless the filter asks otherwise. Rejects if too many readers ask at once. */
@@ -86,8 +133,8 @@ export class CallLog {
     try {
       const [firstRunning = this.#next] = this.#running
       await this.#writer.flush()
-      const unsettled = [...this.#writer.waiting.keys()].reduce(
-        (least, key) => Math.min(least, Number(key)),
+      const unsettled = [...this.#writer.waiting.values()].reduce(
+        (least, row) => (row !== undefined && 'number' in row ? Math.min(least, row.number) : least),
         firstRunning,
       )
       const page = await (filter.after === undefined
@@ -113,7 +160,7 @@ export class CallLog {
     await this.#writer.flush()
   }
 
-  #write(line: Line): void {
+  replace(line: Line): void {
     this.#writer.set(keyOf(line.number), line)
     if (this.#isStopped) return
     this.#cancelFlush ??= this.#host.clock.schedule(FLUSH_MS, () => {
@@ -129,11 +176,11 @@ export class CallLog {
     const page = (isCut: boolean): Page => ({ lines, isCut, ...(periodMs && { summary: counter.summary() }) })
     const matches = matcherOf(filter)
     let bytes = 0
-    for await (const row of rows.values({ reverse: true })) {
+    for await (const row of rows.values({ reverse: true, from: FIRST_KEY })) {
       if (clock.monotonicMs() > endMs) return page(true)
       const line = fromBytes(Line, row)
       if (line !== undefined && line.atMs < filter.sinceMs) break
-      if (line === undefined || !matches(line)) continue
+      if (line === undefined || line.end?.isJoined === true || !matches(line)) continue
       if (periodMs !== undefined) counter.addLine(line, periodMs)
       else if (lines.length === filter.limit || bytes > PAGE_BYTES) return page(true)
       else {
@@ -150,7 +197,7 @@ export class CallLog {
     const [endMs, lines, isKnown] = [clock.monotonicMs() + SCAN_MS, [] as Line[], await this.#has(after)]
     const matches = matcherOf(filter)
     let [last, bytes] = [after, 0]
-    for await (const row of rows.values({ from: isKnown ? keyOf(after[0] + 1) : '' })) {
+    for await (const row of rows.values({ from: isKnown ? keyOf(after[0] + 1) : FIRST_KEY })) {
       const line = fromBytes(Line, row)
       if (line === undefined) continue
       if (line.number >= unsettled) break
@@ -166,7 +213,7 @@ export class CallLog {
   }
 
   async #oldest(): Promise<Page['oldest']> {
-    for await (const row of this.#host.rows.values()) {
+    for await (const row of this.#host.rows.values({ from: FIRST_KEY })) {
       const line = fromBytes(Line, row)
       if (line !== undefined) return { atMs: line.atMs, isFull: this.#next - line.number >= this.#linesMax }
     }
@@ -175,11 +222,15 @@ export class CallLog {
 
   /** False for a line that was deleted as old, or lost with a store. */
   async #has([number, atMs]: Position): Promise<boolean> {
-    for await (const row of this.#host.rows.values({ from: keyOf(number) })) {
-      const line = fromBytes(Line, row)
-      return line?.number === number && line.atMs === atMs
-    }
-    return false
+    const line = await this.#firstFrom(keyOf(number), Line)
+    return line?.number === number && line.atMs === atMs
+  }
+
+  async #firstFrom<Schema extends TSchema>(key: string, schema: Schema): Promise<Static<Schema> | undefined> {
+    const waiting = this.#writer.waiting.get(key)
+    if (waiting !== undefined) return waiting
+    for await (const row of this.#host.rows.values({ from: key })) return fromBytes(schema, row)
+    return undefined
   }
 
   #trimLater(): void {
@@ -196,12 +247,13 @@ export class CallLog {
     const { rows, clock } = this.#host
     await this.#writer.flush()
     const old: (readonly [string, undefined])[] = []
-    for await (const row of rows.values()) {
+    for await (const row of rows.values({ from: FIRST_KEY })) {
       const line = fromBytes(Line, row)
       if (line === undefined) continue
       const isKept = line.number >= this.#next - this.#linesMax && line.atMs > clock.wallMs() - AGE_MS_MAX
       if (isKept || this.#isStopped) break
-      if (old.push([keyOf(line.number), undefined]) === TRIM_BATCH) await rows.write(old.splice(0))
+      if (line.taskKey !== undefined) old.push([keyOfTask(line.taskKey), undefined])
+      if (old.push([keyOf(line.number), undefined]) >= TRIM_BATCH) await rows.write(old.splice(0))
     }
     if (old.length > 0) await rows.write(old)
   }

@@ -36,6 +36,15 @@ export const Line = Type.Object({
   /** Developer ids of the caller's teams. This member and the next are absent in the lines of release 0.5.0. */
   teams: Type.Optional(Type.Array(Type.String())),
   guard: Type.Optional(Type.Object({ verdict: Type.String(), durationMs: Type.Integer() })),
+  /** Of the task that the call has begun. */
+  taskKey: Type.Optional(Type.String()),
+  /** Present if that task has outlasted the call: `open`, or the state in which it has ended. */
+  task: Type.Optional(Type.String()),
+  /**
+   * Marks the second line of a task, at the node to which its end was reported. `atMs` is then the time of that report. Once the first
+   * line has the end too, the second `isJoined`, and only collectors get it. Until then, it has only what the watcher has said.
+   */
+  end: Type.Optional(Type.Object({ startMs: Ms, isJoined: Type.Boolean() })),
 })
 export type Line = Static<typeof Line>
 
@@ -106,6 +115,8 @@ export const Page = Type.Object({
   gaps: Type.Optional(Type.Array(Gap)),
 })
 export type Page = Static<typeof Page>
+
+export const startOf = ({ atMs, end }: Pick<Line, 'atMs' | 'end'>): number => end?.startMs ?? atMs
 
 export const titleIn = ({ cluster, names }: Registry, line: Pick<Line, 'team' | 'service'>): string => {
   const id = parseDeveloperId(line.team)

@@ -14,6 +14,7 @@ import {
   Position,
   START,
   type Summary,
+  startOf,
   toBytes,
 } from './line.ts'
 import { Counter } from './summary.ts'
@@ -60,12 +61,12 @@ export class MergedLog {
   /** Newest first. */
   async latest(filter: Filter): Promise<MergedLines> {
     const { answers, ...merged } = await this.#askAll(filter, () => ({}))
-    const lines = linesIn(answers)
-    const newest = lines.sort((one, other) => other.atMs - one.atMs).slice(0, filter.limit)
+    const lines = withEndsJoined(linesIn(answers))
+    const newest = lines.sort((one, other) => startOf(other) - startOf(one)).slice(0, filter.limit)
     return { ...merged, lines: newest, hasMore: merged.hasMore || lines.length > filter.limit }
   }
 
-  /** Oldest first, and each finished call once. A node that does not answer keeps its place in the cursor. */
+  /** Oldest first, and each line once. A node that does not answer keeps its place in the cursor. */
   async after(filter: Filter, cursor: Cursor): Promise<MergedLines & { readonly cursor: string }> {
     const limit = Math.max(1, Math.floor(filter.limit / this.#nodes().length))
     const ownPart = (node: NamedNode): Partial<Filter> => ({ limit, after: cursor[placeOf(node)] ?? START })
@@ -128,6 +129,21 @@ export class MergedLog {
 interface Answer {
   readonly node: NamedNode
   readonly page: Page
+}
+
+/** For a reader who reaches both lines of a task before their nodes have reached each other. */
+const withEndsJoined = (lines: MergedLines['lines']): MergedLines['lines'][number][] => {
+  const joined = new Map<unknown, MergedLines['lines'][number]>()
+  const firstThenEnds = lines.toSorted((one, other) => Number(one.end !== undefined) - Number(other.end !== undefined))
+  for (const line of firstThenEnds) {
+    const key = line.taskKey === undefined ? line : `${line.team} ${line.service} ${line.taskKey}`
+    const first = line.end === undefined ? undefined : joined.get(key)
+    const { outcome = '', durationMs = 0, task = '' } = line
+    if (first !== undefined) joined.set(key, { ...first, outcome, durationMs, task })
+    // The watcher chooses the key, and must not be able to hide a call behind another.
+    else joined.set(joined.has(key) ? line : key, line)
+  }
+  return [...joined.values()]
 }
 
 const linesIn = (answers: readonly Answer[]): (Line & { readonly node: NamedNode })[] =>

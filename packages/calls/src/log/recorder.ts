@@ -2,16 +2,15 @@
 
 import { randomUUID } from 'node:crypto'
 import type { RefusalReason } from '@rollcall/access'
-import type { LoggedCallJson } from '@rollcall/answers'
 import type { CatalogService } from '@rollcall/core'
 import { ANONYMOUS, addressOf, type EntityView, isPrivate } from '@rollcall/core'
-import { isoTime } from '@rollcall/http'
 import { cutText, type Failure, MAY_WRITE } from '@rollcall/protocol'
 import { kindOfOutcome } from '@rollcall/utils'
 import type { CallsHost } from '../host.ts'
 import { watcherNameOf } from '../logins/links.ts'
 import type { GuardVerdict } from '../sending/guards.ts'
 import type { Caller } from '../tools.ts'
+import { callJson } from './call-json.ts'
 import type { CallLog } from './call-log.ts'
 import type { Line } from './line.ts'
 import { NAME_CHARS_MAX, titleIn } from './line.ts'
@@ -29,6 +28,9 @@ export interface Met {
 
 export interface Recording {
   readonly id: string
+  /** Tells which task the call has begun, so that its end finds the line. */
+  noteTask(key: string): void
+  /** @param outcome `unfinished` if that task goes on. */
   end(outcome: string, failure?: Failure, met?: Met): void
 }
 
@@ -48,18 +50,31 @@ export class CallRecorder {
 
   /** Logs and counts the call of a tool. @param called undefined if the caller has named no service. */
   begin(asker: Asker, called: Called | undefined): Recording {
-    const { clock, metrics, registry } = this.#host
+    const { clock } = this.#host
     const startedMs = clock.monotonicMs()
     const logged = called && asker.caller.id !== ANONYMOUS.id ? this.log(asker, called) : undefined
     const end: Recording['end'] = (outcome, failure, met) => {
       logged?.end(outcome, failure, met)
-      metrics.count('tool_calls_total', { outcome })
-      metrics.count('tool_call_seconds_total', { outcome }, (clock.monotonicMs() - startedMs) / 1_000)
-      if (logged === undefined || called === undefined) return
-      const service = titleIn(registry, { team: called.service.developerId ?? '', service: called.service.name })
-      metrics.count('service_calls_total', { service: this.#labelOf(service), outcome: kindOfOutcome(outcome) })
+      const service = logged && called && { team: called.service.developerId ?? '', service: called.service.name }
+      if (outcome !== 'unfinished') this.count(outcome, clock.monotonicMs() - startedMs, service)
     }
-    return { id: logged?.id ?? randomUUID(), end }
+    return { id: logged?.id ?? randomUUID(), noteTask: (key) => logged?.noteTask(key), end }
+  }
+
+  /** A task counts when it has ended. */
+  count(outcome: string, durationMs: number, called: Pick<Line, 'team' | 'service'> | undefined): void {
+    const { metrics, registry } = this.#host
+    metrics.count('tool_calls_total', { outcome })
+    metrics.count('tool_call_seconds_total', { outcome }, durationMs / 1_000)
+    if (called === undefined) return
+    const service = this.#labelOf(titleIn(registry, called))
+    metrics.count('service_calls_total', { service, outcome: kindOfOutcome(outcome) })
+  }
+
+  /** Writes the second line of a task to the output of the node. */
+  printEnd(line: Line): void {
+    const { registry, record } = this.#host
+    if (registry.cluster.policy.current.log.calls) record('call', { call: callJson(registry, line) })
   }
 
   /** Strangers could push all other lines off the disk, so theirs go only to the output of the node. */
@@ -80,34 +95,23 @@ export class CallRecorder {
       ...(trace?.traceparent !== undefined && { traceparent: trace.traceparent }),
     }
     const isStranger = caller.id === ANONYMOUS.id
-    const complete = isStranger ? undefined : this.#log.begin(line)
+    const stored = isStranger ? undefined : this.#log.begin(line)
     const end: Recording['end'] = (outcome, failure, { served, guard } = {}) => {
       const durationMs = Math.round(clock.monotonicMs() - startedMs)
       const ending = {
-        outcome,
+        ...(outcome === 'unfinished' ? { task: 'open' } : { outcome, durationMs }),
+        ...(guard && { guard }),
         ...(outcome === 'forbidden' && { refusal: refusalIn(failure, served !== undefined) }),
         ...(served && { instance: { id: served.id, name: instanceNameOf(served) } }),
       }
-      complete?.({ ...ending, ...(guard && { guard }), durationMs })
+      stored?.end(ending)
       if (!isStranger && !registry.cluster.policy.current.log.calls) return
-      const { subject, note, tool, traceparent } = line
-      const call = {
-        id,
-        at: isoTime(Math.floor(clock.wallMs() - durationMs)),
-        actor: { subject, note, address },
-        service: titleIn(registry, line),
-        tool,
-        ...ending,
-        ...(guard && { guard: guardJson(guard) }),
-        duration_ms: durationMs,
-        request_id: requestId,
-        traceparent,
-      }
+      const call = callJson(registry, { ...line, ...ending, atMs: Math.floor(clock.wallMs() - durationMs) })
       // Strangers can cause refusals at will, so the output may omit some.
       if (isStranger && failure !== undefined) log.info('call', { call })
       else record('call', { call })
     }
-    return { id, end }
+    return { id, noteTask: (key) => stored?.noteTask(key), end }
   }
 
   #labelOf(service: string): string {
@@ -133,16 +137,8 @@ const refusalIn = (failure: Failure | undefined, hasReachedInstance: boolean): L
 const addresses = new WeakMap<EntityView['record'], string>()
 
 /** Replicas on different machines can have the same local address, or none. */
-const instanceNameOf = (entity: EntityView): string => {
+export const instanceNameOf = (entity: EntityView): string => {
   const address = addresses.get(entity.record) ?? cutText(addressOf(entity.record), NAME_CHARS_MAX)
   addresses.set(entity.record, address)
   return `${address || 'a process'} at ${watcherNameOf(entity)}`
 }
-
-export const guardJson = ({
-  verdict,
-  durationMs,
-}: NonNullable<Line['guard']>): NonNullable<LoggedCallJson['guard']> => ({
-  verdict,
-  duration_ms: durationMs,
-})

@@ -22,7 +22,7 @@ export class Counter {
   readonly #called = new Set<string>()
 
   addLine(
-    { atMs, team, service, tool, subject, note, outcome = 'unfinished', instance, durationMs = 0 }: Line,
+    { atMs, team, service, tool, subject, note, outcome = 'unfinished', instance, durationMs }: Line,
     periodMs: number,
   ): void {
     const kind = kindOfOutcome(outcome)
@@ -31,8 +31,10 @@ export class Counter {
     this.#add('services', { key: [team, service], ...counts })
     this.#add('tools', { key: [team, service, tool], ...counts })
     this.#add('callers', { key: [subject, note], ...counts })
+    // A task that is still open has no duration, and would lower the mean.
+    if (instance === undefined || durationMs === undefined) return
     const time = { totalMs: durationMs, maxMs: durationMs }
-    if (instance) this.#add('instances', { key: [team, service, instance.id, instance.name], ...counts, time })
+    this.#add('instances', { key: [team, service, instance.id, instance.name], ...counts, time })
   }
 
   addSummary(summary: Summary): void {

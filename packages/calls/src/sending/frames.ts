@@ -19,6 +19,7 @@ import {
   progressIn,
   RESULT_LINKS_MAX,
   RESULT_TOO_LARGE,
+  TASK_KEY,
   textsIn,
 } from '@rollcall/protocol'
 
@@ -49,6 +50,7 @@ const frameIn = (value: JsonObject, body: Buffer | undefined): NodeFrame => {
     holder: typeof holder === 'string' && holder.length <= HOLDER_CHARS_MAX ? holder : undefined,
   }
   const outcome = CALL_OUTCOMES.find((known) => known === value.outcome)
+  const { key, isNew } = objectAt(value, 'open')
   return {
     head: head || undefined,
     progress: progressIn(objectAt(value, 'progress')),
@@ -56,6 +58,7 @@ const frameIn = (value: JsonObject, body: Buffer | undefined): NodeFrame => {
     body,
     facts: facts || undefined,
     outcome,
+    open: typeof key === 'string' && TASK_KEY.test(key) ? { key, isNew: isNew === true } : undefined,
   }
 }
 

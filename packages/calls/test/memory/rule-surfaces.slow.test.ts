@@ -172,6 +172,7 @@ const ROUTES = {
   finishConnection: 'none',
   endConnection: 'none',
   findEndedCallers: 'none',
+  reportTaskEnds: 'none',
   listAdminRules: 'none',
   applyAdminRules: 'none',
   restartService: 'none',

@@ -10,11 +10,11 @@ import { company, eventually } from './support/company.ts'
 const { cluster, a, mint, payments, support, listed, server, editor, editorOf, plainOf, watch, atEnd } = await company()
 const [model, stranger] = [await editor(support), await editor(payments, 'legacy', a)]
 
-/** The test decides when 45 s are over. */
+/** The test decides when 25 s are over. */
 const waits = new Set()
 const { schedule } = systemClock
 systemClock.schedule = (ms, done) => {
-  if (ms !== 45_000) return schedule(ms, done)
+  if (ms !== 25_000) return schedule(ms, done)
   waits.add(done)
   return () => waits.delete(done)
 }

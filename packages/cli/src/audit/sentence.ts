@@ -91,7 +91,9 @@ const where = ({ actor, node, copy }: LoggedChange | LoggedCall): string =>
 export const sentenceOfCall = (call: LoggedCall): string => {
   const { service, tool, outcome, guard, duration_ms: ms } = call
   const verdict = guard ? `; guard: ${guard.verdict} after ${guard.duration_ms} ms` : ''
-  return `${who(call)} called ${service}:${tool}, ${where(call)}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}${verdict}`
+  const task = call.task === undefined ? '' : `; task: ${call.task}`
+  const place = call.from_watcher ? `as its watcher has told ${call.node.name}` : where(call)
+  return `${who(call)} called ${service}:${tool}, ${place}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}${task}${verdict}`
 }
 
 export const callInDetail = (call: LoggedCall): string => {

@@ -34,7 +34,7 @@ interface TransportInit {
 /** A node that has answered so lately gets a call without being asked first. */
 const FRESH_MS = 1_000
 const STREAM_SILENCE_MS = 3 * CALL_LIMITS.keepAliveMs
-/** A node waits for a tunnel, for guards, and then 45 s for an agent. */
+/** A node waits for a tunnel, for guards, and then up to 45 s for an agent. */
 const STEP_SILENCE_MS = 90_000
 /** The answer to a step has a result, and its chunks. */
 const LINE_CHARS_MAX = 4 * CALL_LIMITS.resultBytesMax

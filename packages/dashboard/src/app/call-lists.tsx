@@ -114,6 +114,7 @@ export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
             </th>
             <td class="worst">
               <b class="state">{outcome.replaceAll('_', ' ')}</b>
+              <Detail label="Task" text={more.task && `task ${more.task}`} />
               <Detail label="Refusal" text={more.refusal?.replaceAll('_', ' ')} />
               <Detail label="Guard" text={more.guard && `${more.guard.verdict} after ${more.guard.duration_ms} ms`} />
             </td>
@@ -121,7 +122,10 @@ export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
               <Revealed text={callerText(actor)} />
             </td>
             <td class="num">{ms === undefined ? '' : `${ms.toLocaleString('en-US')} ms`}</td>
-            <td>{node.name}</td>
+            <td>
+              {node.name}
+              <Detail label="Source" text={more.from_watcher ? 'as its watcher reports' : undefined} />
+            </td>
           </tr>
         ))}
       </tbody>

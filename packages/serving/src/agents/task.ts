@@ -4,7 +4,7 @@
  */
 
 import { EndpointFault, pause, reasonOf, systemClock } from '@rollcall/client'
-import type { TaskState } from '@rollcall/protocol'
+import type { EndState, TaskState } from '@rollcall/protocol'
 import {
   GONE_BEFORE,
   INSTANCE_GONE,
@@ -27,6 +27,7 @@ import {
   untilAborted,
 } from '@rollcall/upstream'
 import type { Made } from '../tasks/chunk-feed.ts'
+import type { FollowedTask } from '../tasks/task-ends.ts'
 import type { Opened, TaskName } from '../tasks/task-ids.ts'
 import type { Agent } from '../types.ts'
 import type { AgentClient } from './agent-client.ts'
@@ -75,6 +76,8 @@ const REQUEST_MS_MAX = 3_600_000
 const NAMING_MS = 2_000
 /** Silence after which a stream is checked, because it can hang, or stay open after the answer. */
 const QUIET_MS = 10_000
+/** A task that waits for an answer rarely ends by itself, so it is looked at only this often. */
+const UNANSWERED_MS = 300_000
 const BUSY = notRun(
   'validation_failed',
   'the task is still running, so the message was not sent; wait for it, or cancel it',
@@ -97,12 +100,15 @@ const LEFT_OPEN = 'The agent has not ended its answer, which may therefore be in
 const isForOneQuestion = ({ seen, isProgram, isSealed }: Answering): boolean =>
   isProgram && isSealed && seen !== SEEN_END
 
-export class AgentTask {
+export class AgentTask implements FollowedTask {
   /** Its end has been told to the caller. */
   isOver = false
   readonly #init: TaskInit
   readonly #memory: TaskMemory
   readonly #waiters = new Set<Waiter>()
+  readonly #ending = Promise.withResolvers<EndState>()
+  /** When it was last seen to wait for an answer, unless it has got one since. */
+  #askingMs = Number.NEGATIVE_INFINITY
   #turn = new Turn()
   /** The request with the latest message, while it is open. */
   #request: { readonly ending: AbortController; readonly isStream: boolean } | undefined
@@ -150,6 +156,10 @@ export class AgentTask {
 
   get isInUse(): boolean {
     return this.hasRequest || this.#waiters.size > 0
+  }
+
+  get ended(): Promise<EndState> {
+    return this.#ending.promise
   }
 
   /** Sends the first message. Returns undefined if the wait has ended first. @param earlier a task on which it follows up. @throws Error */
@@ -259,6 +269,20 @@ export class AgentTask {
     throw new Refused(mayHaveRun('agent_error', `the agent does not cancel the task: ${reasonOf(canceled.reason)}`))
   }
 
+  /** Finds an end while nobody waits. That also keeps the result, which some agents forget after a few minutes. @throws Error */
+  async look(signal: AbortSignal): Promise<'lost' | undefined> {
+    const turn = this.#turn
+    if (this.#waiters.size > 0 || performance.now() - this.#askingMs < UNANSWERED_MS) return undefined
+    if (this.#request?.isStream && turn.isTaken) await this.#checkStream(signal)
+    if (this.hasRequest || !this.isNamed || this.#hasOwnEnd) return undefined
+    const task = await (await this.#init.connect()).get(turn.taskId, signal)
+    if (task === undefined) return 'lost'
+    if (turn !== this.#turn || this.isInUse) return undefined
+    if (task.status.state === 'input_required') this.#askingMs = performance.now()
+    if (!isOpenTask(task.status.state)) this.#take(task)
+    return undefined
+  }
+
   /** Closes the request that is open. */
   close(): void {
     this.#request?.ending.abort()
@@ -291,6 +315,7 @@ export class AgentTask {
     const { signal } = request.ending
     ;[this.#turn, this.#request, this.#progress, this.#hasOwnEnd, this.isOver] = [turn, request, '', false, false]
     ;[this.#answered, this.#shown] = [this.#shown, undefined]
+    this.#askingMs = Number.NEGATIVE_INFINITY
     for (const kept of [this.#memory.unseen, this.#memory.seen]) kept.delete(this)
     const said = { parts, taskId, contextId, referenceTaskIds: earlier === '' ? [] : [earlier] }
     const follow = async (): Promise<void> => {
@@ -332,6 +357,7 @@ export class AgentTask {
   }
 
   #told(report: Report): Report {
+    this.#noteState(report.state)
     this.isOver = !isOpenTask(report.state)
     this.#shown = this.isOver ? undefined : report.mark
     this.#memory.markSeen(this, report)
@@ -389,10 +415,17 @@ export class AgentTask {
   }
 
   #end(outcome: Outcome, isOwn: boolean): void {
+    if (!(outcome instanceof Error)) this.#noteState(outcome.state)
+    else if (isOwn) this.#noteState('failed')
     this.#hasOwnEnd = isOwn
     if (isOwn || !(outcome instanceof Error)) this.#memory.unseen.set(this, outcome)
     this.release()
     for (const { end } of this.#waiters) end(outcome)
+  }
+
+  #noteState(state: TaskState): void {
+    if (state === 'input_required') this.#askingMs = performance.now()
+    else if (state !== 'working' && state !== 'auth_required') this.#ending.resolve(state)
   }
 
   /** Once nobody waits, it keeps only a stream of moderate size, or a request whose task cannot be asked for. */
@@ -451,9 +484,9 @@ export class AgentTask {
   /** @throws Refused if the task is lost, or another Error. */
   async #read(signal: AbortSignal): Promise<Task> {
     const task = await (await this.#init.connect()).get(this.#turn.taskId, signal)
-    if (task === undefined)
-      throw new Refused(lostTask('the agent no longer knows it. It has restarted, or has finished the task long ago'))
-    return task
+    if (task !== undefined) return task
+    this.#ending.resolve('lost')
+    throw new Refused(lostTask('the agent no longer knows it. It has restarted, or has finished the task long ago'))
   }
 }
 

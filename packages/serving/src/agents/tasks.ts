@@ -18,6 +18,7 @@ import {
 import { following, Refused } from '@rollcall/upstream'
 import { WITHDRAWN } from '../sessions/tool-channel.ts'
 import { AT_OTHER_INSTANCE, FORGOTTEN, mayBeAnothers } from '../tasks/lost.ts'
+import type { BegunBy, TaskEnds } from '../tasks/task-ends.ts'
 import type { TaskIds } from '../tasks/task-ids.ts'
 import { AgentError } from './answers.ts'
 import { askedIn } from './asked.ts'
@@ -59,13 +60,15 @@ interface Entry {
 export class AgentTasks {
   readonly #ids: TaskIds
   readonly #clock: Clock
+  readonly #ends: TaskEnds
   /** By the own part of their ids, in the order of their last use. */
   readonly #entries = new Map<string, Entry>()
   readonly #memory = new TaskMemory()
 
-  constructor(ids: TaskIds, clock: Clock) {
+  constructor(ids: TaskIds, clock: Clock, ends: TaskEnds) {
     this.#ids = ids
     this.#clock = clock
+    this.#ends = ends
   }
 
   /** A model waits for the outcome, and a program only until the agent has its message. @throws Error, or `NotSent` if nothing has run. */
@@ -113,6 +116,12 @@ export class AgentTasks {
         ending.abort()
       }
     })
+  }
+
+  /** For a task whose first call has not brought its end. */
+  followToEnd(own: string, call: BegunBy): void {
+    const task = this.#entries.get(own)?.task
+    if (task !== undefined) this.#ends.follow(own, task, call)
   }
 
   /** The tasks go on at the agent. */
@@ -163,10 +172,13 @@ export class AgentTasks {
       if (!(error instanceof AgentError) || !name.isFromHere) throw new Refused(AT_OTHER_INSTANCE)
       throw new Refused(notRun('agent_error', `the agent does not tell the state of the task: ${error.message}`))
     })
+    if (!isKnown && name.isFromHere && seen !== SEEN_END) this.#ends.end(own, 'lost')
     if (!isKnown) throw new Refused(name.isFromHere ? FORGOTTEN : AT_OTHER_INSTANCE)
     this.#makeRoom(caller)
     // Another request may have taken it up meanwhile.
-    return this.#note(own, caller, this.#entries.get(own)?.task ?? task)
+    const recovered = this.#entries.get(own)?.task ?? task
+    if (!recovered.isOver) this.#ends.follow(own, recovered)
+    return this.#note(own, caller, recovered)
   }
 
   #note(own: string, caller: string, task: AgentTask): AgentTask {

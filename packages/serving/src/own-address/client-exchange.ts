@@ -7,6 +7,7 @@ import {
   calledTool,
   errorIn,
   errorTo,
+  type Frame,
   isListening,
   isRequest,
   isStateless,
@@ -21,7 +22,9 @@ import { cancellationOf, IGNORE, LOST_ANSWER, NotSent } from '@rollcall/upstream
 import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
+import { begunBy, openTaskIn } from '../tasks/task-ends.ts'
 import { SessionTools } from '../tool-calls/session-tools.ts'
+import { clientTaskIn } from './client-task.ts'
 import { isOlderThan, serveGuest } from './guest.ts'
 import { toServer } from './offered.ts'
 import { fingerprintOf } from './permitted.ts'
@@ -111,6 +114,8 @@ export class ClientExchange implements Exchange {
     reply.newSession = () => (this.#isGuest || link.channel.isStateful ? this.#newId : undefined)
     if (message?.method === 'tools/call' && !this.#isPinned && link.channel.isStateful)
       session.on({ kind: 'call_sent' })
+    const startedMs = this.#request.server.clock.monotonicMs()
+    if (message?.method === 'tools/call') reply.openTask = (response) => this.#openTask(response, link, startedMs)
     const isAsking = message !== undefined && isRequest(message)
     if (envelope.permit?.approved !== undefined && MAY_SHOW_SKILL.test(message?.method ?? ''))
       await this.#request.offer().skills.readOnce(this.#request.server)
@@ -150,6 +155,16 @@ export class ClientExchange implements Exchange {
       cancelTimer?.()
       if (id !== undefined && requests.get(id) === ending) requests.delete(id)
     }
+  }
+
+  #openTask(response: McpMessage, link: Link, startedMs: number): Frame['open'] {
+    const { envelope, server, taskIds, taskEnds } = this.#request
+    if (server.agent !== undefined) return openTaskIn(objectAt(response.value, 'result'), envelope)
+    const task = clientTaskIn(response, this.#request, link)
+    if (task === undefined) return undefined
+    const key = taskIds.newOwn()
+    taskEnds.follow(key, task, begunBy(envelope, startedMs))
+    return { key, isNew: true }
   }
 
   /** Proxies close a request whose answer does not begin. Until it does, the node can still try another instance. */

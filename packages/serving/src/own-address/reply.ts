@@ -5,6 +5,7 @@ import {
   type AnswerHead,
   type CallOutcome,
   errorIn,
+  type Frame,
   isEventStream,
   isRequest,
   isStateless,
@@ -41,6 +42,8 @@ export class Reply implements Receiver {
   newSession: () => string | undefined = () => undefined
   /** Gives a response the form of the client's revision. It comes after the rules, which know the server's own definitions. */
   adapted: (response: McpMessage) => McpMessage = (response) => response
+  /** Returns the task that goes on after this response. */
+  openTask: (response: McpMessage) => Frame['open'] = () => undefined
   readonly #asked: McpMessage | undefined
   readonly #offer: () => Offer
   readonly #write: Incoming['write']
@@ -77,24 +80,25 @@ export class Reply implements Receiver {
     const message = offered && offered.method === undefined ? this.adapted(offered) : offered
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal && asked.method !== 'tools/call') this.response = sent
+    const open = isFinal ? this.openTask(message) : undefined
     if (this.#head !== undefined && this.#state === 'streaming') {
       // The server was slow, so its JSON becomes the last event of our stream. There, only a response to the request ends the wait.
       if (!isFinal || message.value.id !== asked.value.id) throw new EndpointFault(`answered ${this.#head.statusCode}`)
     } else if (this.#head !== undefined) {
       const { statusCode: status, headers } = this.#head
       const outcome = isFinal ? outcomeOf(message) : status < 300 ? 'ok' : 'agent_error'
-      return this.#whole(status, headers, message?.text ?? cleanText(rest ?? '', this.#offer()), outcome)
+      return this.#whole(status, headers, message?.text ?? cleanText(rest ?? '', this.#offer()), outcome, open)
     }
     if (isFinal && this.#state === 'new') {
       const status = isStateless(asked) ? STATUS_OF_ERROR[errorIn(message)?.code ?? 0] : undefined
-      return this.#whole(status ?? 200, AS_JSON, message.text, outcomeOf(message))
+      return this.#whole(status ?? 200, AS_JSON, message.text, outcomeOf(message), open)
     }
     if (message === undefined && sent !== undefined) return undefined
     this.stream()
     this.#isResumable ||= Boolean(fieldOf({ rest: rest ?? '' }, 'id'))
     if (isFinal) this.#state = 'over'
     const body = eventPieces({ message, ...(rest !== undefined && { rest }) })
-    return this.#write({ body, outcome: isFinal ? outcomeOf(message) : undefined })
+    return this.#write({ body, outcome: isFinal ? outcomeOf(message) : undefined, open })
   }
 
   /** Begins a stream, unless the answer has begun. */
@@ -119,9 +123,15 @@ export class Reply implements Receiver {
     return 'answered'
   }
 
-  #whole(status: number, headers: HeaderMap, text: string, outcome: CallOutcome): Promise<void> | undefined {
+  #whole(
+    status: number,
+    headers: HeaderMap,
+    text: string,
+    outcome: CallOutcome,
+    open?: Frame['open'],
+  ): Promise<void> | undefined {
     this.#state = 'over'
     const session = outcome === 'ok' ? this.newSession() : undefined
-    return this.#write({ head: { statusCode: status, headers, session }, body: text, outcome })
+    return this.#write({ head: { statusCode: status, headers, session }, body: text, outcome, open })
   }
 }

@@ -21,7 +21,10 @@ import {
 } from '@rollcall/protocol'
 import { type AskOptions, type McpClient, Refused } from '@rollcall/upstream'
 import type { Admitted } from '../exchange.ts'
+import type { Session } from '../sessions/session.ts'
 import { AT_OTHER_INSTANCE, FORGOTTEN, mayBeAnothers } from './lost.ts'
+import { serverTask } from './server-task.ts'
+import { begunBy, type FollowedTask } from './task-ends.ts'
 import type { TaskName } from './task-ids.ts'
 
 /** How long the server is asked to keep a task. It may choose another time. */
@@ -64,29 +67,36 @@ export class ToolTask {
   }
 
   /** Returns a response whose result has the id and the state of the task. @throws Error */
-  async step({ kind, id = '' }: TaskStep): Promise<McpMessage> {
-    const { taskIds, envelope } = this.#request
+  async step({ kind, id = '' }: TaskStep, session: Session): Promise<McpMessage> {
+    const { taskIds, taskEnds, envelope, server } = this.#request
     // The rules for one tool must not give access to the tasks of another.
     const owner = JSON.stringify([envelope.caller, this.#message.params.name])
     if (kind === 'answer') throw new Refused(NO_ANSWERS)
     if (kind === 'start') {
+      const call = begunBy(envelope, server.clock.monotonicMs())
       const [response, name] = await this.#begin()
-      const begun = taskIds.format(taskIds.newOwn(), owner, name)
-      return name ? withState(EMPTY, begun, 'working') : withState(response, begun)
+      const key = taskIds.newOwn()
+      const begun = taskIds.format(key, owner, name)
+      if (name === undefined) return withState(response, begun)
+      taskEnds.follow(key, following(session, this.#client, name.taskId, this.#options.callerHeaders), call)
+      return withState(EMPTY, begun, 'working')
     }
     const handle = parseHandle(id)
     const name = handle && taskIds.open(handle, owner)
-    if (name === undefined) throw new Refused(UNKNOWN_TASK)
+    if (handle === undefined || name === undefined) throw new Refused(UNKNOWN_TASK)
     const { taskId, isFromHere } = name
     const task = mayBeAnothers(name) ? undefined : await this.#read('tasks/get', taskId)
     // A server that counts its tasks gives the same id to another caller after its restart.
     if (task === undefined || String(task.createdAt) !== name.contextId)
       throw new Refused(isFromHere ? FORGOTTEN : AT_OTHER_INSTANCE)
     const canceled = kind === 'cancel' ? await this.#read('tasks/cancel', taskId) : undefined
-    if (canceled?.status === 'cancelled') return withState(EMPTY, id, 'canceled')
-    if (kind === 'cancel' && (canceled ?? task).status === 'working') return withState(EMPTY, id, 'working')
-    const response = await this.#outcome(taskId, task)
-    return withState(response, id, response === CANCELED ? 'canceled' : undefined)
+    const isCanceled = canceled?.status === 'cancelled'
+    if (!isCanceled && kind === 'cancel' && (canceled ?? task).status === 'working')
+      return withState(EMPTY, id, 'working')
+    const response = isCanceled ? EMPTY : await this.#outcome(taskId, task)
+    const state = isCanceled || response === CANCELED ? 'canceled' : stateShownBy(response)
+    taskEnds.end(handle.own, state)
+    return withState(response, id, state)
   }
 
   /** A server may also answer at once. */
@@ -143,9 +153,24 @@ const failureWith = (text: string): McpMessage => responseWith({ content: [{ typ
 const EMPTY = responseWith({ content: [] })
 const CANCELED = failureWith('The task was canceled.')
 
-/** @param state by default, that which the result shows. */
-const withState = (response: McpMessage, task: string, state?: TaskState): McpMessage => {
-  if (errorIn(response) !== undefined) return response
-  const shown = objectAt(response.value, 'result').isError === true ? 'failed' : 'completed'
-  return changedMessage(response, ['result', '_meta', TASK_META], JSON.stringify({ task, state: state ?? shown }))
-}
+const stateShownBy = (response: McpMessage): 'failed' | 'completed' =>
+  errorIn(response) !== undefined || objectAt(response.value, 'result').isError === true ? 'failed' : 'completed'
+
+const withState = (response: McpMessage, task: string, state: TaskState = stateShownBy(response)): McpMessage =>
+  errorIn(response) === undefined
+    ? changedMessage(response, ['result', '_meta', TASK_META], JSON.stringify({ task, state }))
+    : response
+
+/** Each look counts as a use of the session. Most servers lose a task with its session, which must therefore not end as idle. */
+const following = (
+  session: Session,
+  client: McpClient,
+  taskId: string,
+  callerHeaders: AskOptions['callerHeaders'],
+): FollowedTask =>
+  serverTask(client.channel, (signal) => {
+    session.on({ kind: 'request_began', isStream: false })
+    return client
+      .ask(mcpRequest('tasks/get', { taskId }), { signal, callerHeaders })
+      .finally(() => session.on({ kind: 'request_ended', isStream: false }))
+  })

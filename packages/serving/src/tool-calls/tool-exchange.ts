@@ -29,6 +29,7 @@ import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
 import { agentStep } from '../tasks/agent-step.ts'
+import { openTaskIn } from '../tasks/task-ends.ts'
 import { NO_TASK, ToolTask } from '../tasks/tool-task.ts'
 import { type SessionTool, SessionTools } from './session-tools.ts'
 
@@ -95,7 +96,7 @@ export class ToolExchange implements Exchange {
     }
     const { refusals } = client
     if (client.channel.isStateful) session.on({ kind: 'call_sent' })
-    const response = await this.#ask(client, {
+    const response = await this.#ask(session, client, {
       signal,
       headers: envelope.headers,
       inputSchema: this.#tool?.live.inputSchema,
@@ -116,9 +117,9 @@ export class ToolExchange implements Exchange {
     return this.#answer(client, response, client.refusals > refusals)
   }
 
-  #ask(client: McpClient, options: AskOptions): Promise<McpMessage> {
+  #ask(session: Session, client: McpClient, options: AskOptions): Promise<McpMessage> {
     const [{ task: step }, support] = [this.#window, this.#tool?.taskSupport]
-    if (step !== undefined) return new ToolTask(this.#request, client, options).step(step)
+    if (step !== undefined) return new ToolTask(this.#request, client, options).step(step, session)
     if (support === 'required') return new ToolTask(this.#request, client, options).run()
     return client.askInRounds(this.#message, options)
   }
@@ -181,7 +182,9 @@ export class ToolExchange implements Exchange {
     const text = textAt(response.text, 'result') ?? '{}'
     // A character takes at most three bytes.
     if (3 * text.length > MESSAGE_BYTES_MAX && Buffer.byteLength(text) > MESSAGE_BYTES_MAX) return RESULT_TOO_LARGE
-    void write(resultFrame({ text, value, notes }, client.channel.isStateful ? server.holder : undefined))
+    const frame = resultFrame({ text, value, notes }, client.channel.isStateful ? server.holder : undefined)
+    const mayBeTask = server.agent !== undefined || this.#window.task !== undefined
+    void write(mayBeTask ? { ...frame, open: openTaskIn(value, envelope) } : frame)
     return 'answered'
   }
 }

@@ -9,6 +9,7 @@ import { agentOf } from '../../src/agents/agent.ts'
 import { CalledAgent } from '../../src/agents/called-agent.ts'
 import { resultOf } from '../../src/agents/report.ts'
 import { AgentTasks } from '../../src/agents/tasks.ts'
+import { TaskEnds } from '../../src/tasks/task-ends.ts'
 import { TaskIds } from '../../src/tasks/task-ids.ts'
 
 const IDS = { taskId: 'one', contextId: 'talk' }
@@ -54,7 +55,7 @@ export const scriptedAgent = async (
   const ids = Object.assign(new TaskIds(`zns:${'a'.repeat(32)}`, new Uint8Array(32), () => address), {
     areLasting: lasts,
   })
-  const tasks = new AgentTasks(ids, clock)
+  const tasks = new AgentTasks(ids, clock, new TaskEnds(new ManualClock(), () => undefined))
   const description = { agent: agentOf(card ?? { supportedInterfaces, capabilities: { streaming } }) }
   const agent = new CalledAgent({ description: () => description, target: () => ({ address, fields: {} }) }, tasks)
   t.after(() => {
@@ -75,5 +76,5 @@ export const scriptedAgent = async (
     const texts = result.content.map((block) => block.text ?? block.name ?? block.resource.uri)
     return { ...taskIn(result), isError: result.isError === true, note: texts.pop(), texts }
   }
-  return { address, call, restart: () => tasks.stop(), endWaits: () => clock.advance(45_000) }
+  return { address, call, restart: () => tasks.stop(), endWaits: () => clock.advance(25_000) }
 }

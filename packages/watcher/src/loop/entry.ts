@@ -286,6 +286,8 @@ export class Entry {
           `${call.caller} called ${call.tool}: ${call.outcome} after ${call.duration_ms} ms, id ${call.id ?? 'unknown'}`,
           call,
         ),
+      reportEnds: (ends) => this.#shared.registry.ask(signer, (client) => client.reportTaskEnds(id, ends), token),
+      warn: (problem) => this.#emit('problem', problem),
       isOffered: () => !(this.#description.agent && obstacleOfAgent(this.#target, this.#description.agent)),
       readsSecrets: () => this.#secretInReach !== undefined,
       trouble: () => (this.#isUp === false ? this.#cause : undefined),

@@ -31,7 +31,7 @@ FRESH_SECONDS = 1.0
 ATTEMPT_SECONDS = 5.0
 #: A node writes an empty line into a stream every 10 s.
 STREAM_SILENCE_SECONDS = 30.0
-#: A node waits for a tunnel, for guards, and then 45 s for an agent.
+#: A node waits for a tunnel, for guards, and then up to 45 s for an agent.
 STEP_SILENCE_SECONDS = 90.0
 #: The answer to a step has a result of up to 8 MiB, and its chunks.
 LINE_BYTES_MAX = 32 * 1024 * 1024
