@@ -4,11 +4,12 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createStore, makeBackup, restoreBackup } from '@rollcall/data'
+import { trustData } from '@rollcall/data/files'
 import { establishMembership, loadConfig } from '@rollcall/node'
 import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { ROLLCALL } from '../e2e/support/node-process.ts'
 import { assertAnswers, unpack } from '../releases/fixture.ts'
-import { markLoginsAsUsed, startWatcher } from '../releases/fixture-watcher.ts'
+import { markLoginsAsUsed, SHOWS_KEY, startWatcher } from '../releases/fixture-watcher.ts'
 import { Machines } from './machines.ts'
 import { eventually, statusAt } from './policy-support.ts'
 import { decide } from './sign-decision.ts'
@@ -225,6 +226,7 @@ for (const release of ['b0feae96', '0.2.0', '0.3.0', '0.4.0'])
   test(`the key of the data of ${release} is replaced twice, and the node answers as before`, async (t) => {
     t.after(() => stored.clear())
     const { folder: unpacked, answers, teamToken } = unpack(t, release)
+    await trustData(join(unpacked, 'n1'))
     const stored = new Machines(unpacked)
     const node = await stored.add('n1')
     await node.ready()
@@ -255,7 +257,7 @@ for (const release of ['b0feae96', '0.2.0', '0.3.0', '0.4.0'])
       `${node.url}/gone`,
     )
     await eventually('the stored account and approvals', async () => {
-      assert.match(await accountAt(node.url, successor).call('keyed:whoami'), /key-of-the-fixture/)
+      assert.match(await accountAt(node.url, successor).call('keyed:whoami'), SHOWS_KEY)
       assert.match(await accountAt(node.url, successor).call('unreviewed:whoami'), /approv/)
       return true
     }).finally(() => {

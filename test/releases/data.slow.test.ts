@@ -13,7 +13,7 @@ import { NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { assertAnswers, contentOf, get, unpack } from './fixture.ts'
 import { TEAM } from './fixture-data.ts'
-import { markLoginsAsUsed, startWatcher } from './fixture-watcher.ts'
+import { markLoginsAsUsed, SHOWS_KEY, startWatcher } from './fixture-watcher.ts'
 import { accepted, Owner } from './owners.ts'
 
 const ROLLCALL =
@@ -29,6 +29,13 @@ const rollcall = (...words: string[]): Promise<{ readonly code: unknown; readonl
 const start = async (t: TestContext, dataDir: string, settings: readonly string[]): Promise<NodeProcess> => {
   const node = await new NodeProcess({ name: 'n1', dataDir, settings, join: [] }).start()
   t.after(() => node.kill())
+  // A data directory of a fixture is old, and its other nodes do not run. A restored one needs no such step.
+  if (!dataDir.endsWith('restored')) {
+    await until(60_000, 'the advice', async () =>
+      /rollcall node trust-data/.test(JSON.stringify(await get(node.url, '/ready'))),
+    )
+    await rollcall('node', 'trust-data', '--data', dataDir)
+  }
   await node.ready()
   return node
 }
@@ -112,7 +119,7 @@ test('Q1: a backup of 0.4.0 keeps its rules and approvals, and its watcher keeps
   const account = accountAt(node.url, teamToken)
   try {
     await until(60_000, 'the services of the watcher', async () => {
-      assert.match(await account.call('keyed:whoami'), /key-of-the-fixture/)
+      assert.match(await account.call('keyed:whoami'), SHOWS_KEY)
       assert.match(await account.call('unreviewed:whoami'), /^forbidden: .*approv/)
       // The provider of this login is gone, so it can only be read. The rolling upgrade also renews one.
       assert.equal((await account.show('boards')).state, 'outdated')

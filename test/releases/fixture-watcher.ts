@@ -9,6 +9,8 @@ import { killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 
 /** A login is bound to its command, so the command has no path of this machine. */
+/** The server repeats the key that it was started with, and a watcher after 0.6.0 masks it. */
+export const SHOWS_KEY = /"who":"(?:key-of-the-fixture|…)"/
 const LOCAL = { command: 'node', args: ['whoami.mjs'] }
 
 /** @param boardsUrl the address of a server that wants OAuth. */
@@ -41,7 +43,7 @@ export const writeLogins = async (release, meanwhile: () => void): Promise<void>
     return tools.filter(({ id }) => id.endsWith(':whoami')).length === 3
   })
   meanwhile()
-  assert.match(await account.call('keyed:whoami'), /key-of-the-fixture/)
+  assert.match(await account.call('keyed:whoami'), SHOWS_KEY)
   watcher.kill('SIGTERM')
   await watcher.ended
   boards.close()

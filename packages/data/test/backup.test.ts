@@ -133,7 +133,7 @@ test('store and key are restored unchanged, in files readable only by their owne
     assert.deepEqual(await rowsOf(target), await rowsOf(dataDir))
     assert.deepEqual(await readFile(join(target, KEY_FILE)), await readFile(join(dataDir, KEY_FILE)))
     assert.equal((await stat(join(target, KEY_FILE))).mode & 0o777, 0o600)
-    assert.deepEqual((await readdir(target)).sort(), [KEY_FILE, 'store'])
+    assert.deepEqual((await readdir(target)).sort(), [KEY_FILE, 'store', 'trust-data'])
   }))
 
 test('a restore into a non-empty directory is rejected, or moves its content aside with replace', () =>

@@ -12,6 +12,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Log, Registry, Store } from '@rollcall/core'
 import { backupHeader, createStore, encodeBackup, KEY_FILE } from '@rollcall/data'
+import { takeTrust } from '@rollcall/data/files'
 import { auditRecordJson, createGateway, type Gateway } from '@rollcall/gateway'
 import { Authenticator, listenAt, publicUrl, reservePort, type TokenSource } from '@rollcall/http'
 import { createMesh, type MeshInit } from '@rollcall/mesh-libp2p'
@@ -182,6 +183,7 @@ const compose = async (
     answerModule: (protocol, body, from) => parts.answer(protocol, body, from),
     relayAddress: () => parts.ports.relay?.address,
     lacksTunnels: () => parts.ports.calls?.lacksTunnels() === true,
+    takeTrust: () => takeTrust(config.node.dataDir),
     printLink: (link) => log.record('audit', { audit: auditRecordJson(link) }),
     onFault: throwUnhandled,
   })

@@ -86,6 +86,8 @@ export interface RuntimeInit {
   readonly relayAddress?: () => RelayAddress | undefined
   /** Returns true if a callable service runs, and no node that this one reaches has a tunnel to it. */
   readonly lacksTunnels?: () => boolean
+  /** Returns true once after the operator has allowed this node to serve old data alone (S4e). */
+  readonly takeTrust?: () => boolean
   /** Gets each stored link of the audit chain while `log.audit` is on. */
   readonly printLink?: (link: AuditLink) => void
   /** Called once if an engine step throws. The state in memory is then undefined, so the process must exit. */
@@ -131,7 +133,15 @@ const runOf = ({ run, self }: RegistryState): string => `${run}.${self.slice(-NO
 /** Restores the state from the store and creates the runtime of a node. It is idle until `start`. */
 export const createRuntime = async ({ wordVectors, ...init }: RuntimeInit): Promise<Runtime> => {
   const { settings, store, clock, log, mesh, metrics } = init
-  const state = await restoreState({ self: mesh.nodeId, settings, joins: settings.joins, store, clock, log })
+  const state = await restoreState({
+    self: mesh.nodeId,
+    settings,
+    joins: settings.joins,
+    store,
+    clock,
+    log,
+    takeTrust: init.takeTrust,
+  })
   // The index makes its own table of the file, whose 4 MB are not needed again.
   const projection: Projection = new Projection(state, wordVectors, (term) => filters.add(term))
   const falsePositiveRate = settings.filterFalsePositiveRate

@@ -51,6 +51,7 @@ export const COMMANDS: Commands<LoadVerb> = {
         drain: async () => (await import('../commands/node-drain.ts')).nodeDrain,
         forget: async () => (await import('../commands/node-forget.ts')).nodeForget,
         check: async () => (await import('../commands/node-check.ts')).nodeCheck,
+        'trust-data': async () => (await import('../commands/node-trust-data.ts')).nodeTrustData,
         'config show': async () => (await import('../commands/node-config-show.ts')).nodeConfigShow,
       },
     },

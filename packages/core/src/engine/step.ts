@@ -26,7 +26,7 @@ import { deregister, type OperationResult, register, update } from '../operation
 import { serviceOperation } from '../services/service-operations.ts'
 import { keepHead } from '../state/kept-heads.ts'
 import { admissionOf, changeIn, changesOfDecision } from '../state/records.ts'
-import { delRule, putDecision, putRule, putSynced } from '../state/rows.ts'
+import { delRule, putDecision, putOldData, putRule, putSynced } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
 import type { Effects } from './effects.ts'
 import type { OperationInput, RegistryInput } from './events.ts'
@@ -232,6 +232,8 @@ const becomeReady = ({ state, store, notices }: StepContext): void => {
   if (state.ready) return
   // The store keeps the order of batches, so this row never survives a crash without the entries.
   if (state.isNew) store.push(putSynced(true))
+  if (state.hasOldData) store.push(putOldData(false))
+  state.hasOldData = false
   state.ready = true
   state.isNew = false
   notices.push({ type: 'ready', syncedPeers: state.caughtUpWith.size })

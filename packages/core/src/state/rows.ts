@@ -205,5 +205,11 @@ export const readFeaturesRow = (value: Uint8Array): Result<readonly string[]> =>
 /** Table `meta`, key `synced`: false from the first start of a node that joins others until it has all entries (S4). */
 export const putSynced = (isSynced: boolean): StoreOp => put('meta', 'synced', encode([Number(isSynced)]))
 
+/** Table `meta`: present while a node with old data waits for another one (S4e). The row `clock` moves on meanwhile. */
+export const OLD_DATA_KEY = 'old_data'
+
+export const putOldData = (isOld: boolean): StoreOp =>
+  isOld ? put('meta', OLD_DATA_KEY, encode([])) : del('meta', OLD_DATA_KEY)
+
 export const readSyncedRow = (value: Uint8Array): Result<boolean> =>
   decodeWith('synced row', value, 64, (reader) => reader.uint('synced', 1) === 1)

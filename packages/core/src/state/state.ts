@@ -118,6 +118,8 @@ export class RegistryState {
   ready: boolean
   /** True until a node that joins others is ready for the first time. It then accepts no beats either. */
   isNew: boolean
+  /** True until a node that was down for long is ready. It may have missed the end of any token (S4e). */
+  hasOldData = false
   /** Peers with which a sync was complete while this node was not ready. */
   readonly caughtUpWith: Set<NodeId> = new Set()
   lastStepMs: number

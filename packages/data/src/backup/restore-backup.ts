@@ -20,6 +20,7 @@ import { writeRows } from '@rollcall/store-level'
 import { ADMIN_TOKEN_FILE, CLUSTER_KEY_FILE, HANDOVER_FILE, MEMBERSHIP_FILE } from '../file-names.ts'
 import { KEY_FILE } from '../key.ts'
 import { checkStore } from '../migration/check-store.ts'
+import { TRUST_FILE, trustData } from '../trusted-data.ts'
 import { BackupError } from './backup-error.ts'
 import type { Pair } from './format.ts'
 import { type BackupSummary, inspectBackup, partsOf } from './inspect-backup.ts'
@@ -54,7 +55,7 @@ export const restoreBackup = async (
   await rejectRunning(dataDir)
   const seed = await keyOf(file)
   const present = (await readdir(dataDir)).filter(
-    (name) => !IGNORED.test(name) && name !== NODE_TOKEN_FILE && !KEPT.has(name),
+    (name) => !IGNORED.test(name) && name !== NODE_TOKEN_FILE && name !== TRUST_FILE && !KEPT.has(name),
   )
   const existing = (await hasKey(dataDir, seed)) ? present.filter((name) => name !== KEY_FILE) : present
   if (existing.length > 0 && !options.replace) {
@@ -69,6 +70,9 @@ export const restoreBackup = async (
     if (seed !== undefined) await writeSecretFile(join(dataDir, KEY_FILE), seed, { overwrite: true })
     await giveToOwner(dataDir, [join(dataDir, KEY_FILE), join(draft, 'store')])
     await renameWithRetries(join(draft, 'store'), join(dataDir, 'store'))
+    // Whoever restores a backup knows that it is old, and may have no other node left.
+    await trustData(dataDir)
+    await giveToOwner(dataDir, [join(dataDir, TRUST_FILE)])
     await syncFolder(dataDir)
     return { ...summary, movedTo, members }
   } finally {

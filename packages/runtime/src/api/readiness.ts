@@ -27,6 +27,7 @@ export interface ReadinessInit {
 /** Reason to reject searches and lists after the start. Writes and heartbeats are accepted. */
 export const INDEX_INCOMPLETE = 'the search index of this node is not complete yet'
 const UNSYNCED = 'this node has not yet synced with the cluster'
+const OLD_DATA = `${UNSYNCED}, and was down for over an hour, so it may have missed revocations; start another node, or if none is left, run \`rollcall node trust-data\` on the machine of this one`
 const LEFT_BEHIND =
   'most other nodes have a new cluster key; restart this node with their handover, or stop it if it was removed'
 const AHEAD =
@@ -78,7 +79,7 @@ export class Readiness {
     if (missed.length > 0)
       return `the cluster uses features that this version lacks (${missed.join(', ')}); upgrade this node`
     // The agents of a restarted node must not wait for its peers.
-    if (use === 'sessions' ? state.isNew : !state.ready) return UNSYNCED
+    if (use === 'sessions' ? state.isNew : !state.ready) return state.hasOldData ? OLD_DATA : UNSYNCED
     if (this.#isIsolated) return 'this edge node is connected to no full node'
     if (use !== 'sessions' && !this.hasCaughtUp) return UNSYNCED
     // The loop waits for the store, so agents that stopped would remain active here.

@@ -79,7 +79,7 @@ export class RuleService implements RuleBook {
 
   get isCurrent(): boolean {
     const { readiness, state } = this.#init
-    return state.ready ? readiness.hasCaughtUp : !state.usedFeatures.has('rules')
+    return state.ready ? readiness.hasCaughtUp : !state.hasOldData && !state.usedFeatures.has('rules')
   }
 
   subscribe(listener: () => void): () => void {

@@ -8,6 +8,9 @@ import {
   type Log,
   type MemberRow,
   NO_DORMANT,
+  OLD_DATA_KEY,
+  putClock,
+  putOldData,
   putSynced,
   queueVoid,
   RegistryState,
@@ -47,17 +50,22 @@ export interface RestoreInit {
   readonly store: Store
   readonly clock: Clock
   readonly log: Log
+  readonly takeTrust?: (() => boolean) | undefined
 }
+
+/** A node that was down for longer may be the copy of an old disk, and has had time to miss a revocation. */
+const OLD_DATA_MS = 3_600_000
 
 /** Restores the stored state. Logs and skips unreadable rows; sync restores them. */
 export const restoreState = async (init: RestoreInit): Promise<RegistryState> => {
   const { clock } = init
   const members = await readMembers(init)
+  const ranAtMs = await readMeta(init, utf8('clock'), readClockRow)
   const state = new RegistryState({
     self: init.self,
     settings: init.settings,
     // Must increase even if the system clock went back.
-    run: Math.max(Math.floor(clock.wallMs()), ((await readMeta(init, utf8('clock'), readClockRow)) ?? 0) + 1),
+    run: Math.max(Math.floor(clock.wallMs()), (ranAtMs ?? 0) + 1),
     monotonicMs: clock.monotonicMs(),
     ready: false,
   })
@@ -70,6 +78,7 @@ export const restoreState = async (init: RestoreInit): Promise<RegistryState> =>
   // A member was not silent while this node read its store.
   const monotonicMs = clock.monotonicMs()
   for (const { id, row } of members) restoreMember(state, id, row, monotonicMs)
+  await noteOldData(state, init, ranAtMs)
   for await (const [, value] of init.store.scan('decision')) {
     const decision = okOrLogged(decodeDecision(value), init.log)
     if (decision !== undefined) state.decisions.add(decision)
@@ -102,6 +111,18 @@ const restoreReadiness = async (state: RegistryState, init: RestoreInit, knowsMe
   // gets no mark: it is still new if it is invited while it is empty.
   const isSynced = !state.isNew && !state.isEdge()
   if (isSynced !== (stored ?? true)) await init.store.write([putSynced(isSynced)], { durable: true })
+}
+
+/** Decides whether the node must hear from another one before it serves (S4e). */
+const noteOldData = async (state: RegistryState, init: RestoreInit, ranAtMs: number | undefined): Promise<void> => {
+  const { store, clock, takeTrust } = init
+  const isTrusted = takeTrust?.() === true
+  const wasWaiting = (await store.get('meta', utf8(OLD_DATA_KEY))) !== undefined
+  // A clock that has gone back cannot tell how long the node was down.
+  const isOld = wasWaiting || (ranAtMs !== undefined && Math.abs(clock.wallMs() - ranAtMs) > OLD_DATA_MS)
+  const knowsFullNodes = [...state.members.all()].some(({ id }) => !state.isEdge(id))
+  state.hasOldData = isOld && !isTrusted && knowsFullNodes && !state.ready && !state.isNew
+  if (isOld) await store.write([putOldData(state.hasOldData), putClock(state.run)], { durable: true })
 }
 
 /** Restores entries with their heartbeats. If the store exceeds the entry limit, unused entries are left out first (B3). */

@@ -21,6 +21,7 @@ export interface CatchUpInit {
   readonly beats: Pick<BeatCatchUp, 'missed'>
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
+  readonly takeTrust?: () => boolean
 }
 
 /** Time that a node gets after a start to connect to its peers, even if intervals are shorter. */
@@ -37,10 +38,15 @@ export class CatchUp {
   readonly #failures = new Map<NodeId, number>()
   /** True after a complete sync with a peer that was ready when it began. For an edge node, its decisions and rules are enough. */
   #hasReadySource = false
+  /** The members in the store. A node that has joined since then may know even less than this one. */
+  readonly #storedMembers: ReadonlySet<NodeId>
+  /** True once another full node, or the operator, has vouched for the tokens and rules of this one (S4e). */
+  #isVouchedFor = false
   #hasWarned = false
 
   constructor(init: CatchUpInit) {
     this.#init = init
+    this.#storedMembers = new Set([...init.state.members.all()].map(({ id }) => id))
   }
 
   start(): void {
@@ -56,6 +62,7 @@ export class CatchUp {
   continue(): void {
     if (this.isEdgeBehind) for (const peer of connectedFullNodes(this.#init)) void this.with(peer)
     if (this.#init.state.ready) return
+    if (this.#init.state.hasOldData && this.#init.takeTrust?.() === true) this.#isVouchedFor = true
     for (const peer of this.#pending()) void this.with(peer)
     this.#decide()
   }
@@ -82,6 +89,7 @@ export class CatchUp {
       this.#hasReadySource ||= hasTaken && isPeerReady && member?.status?.mode === 'full'
       return
     }
+    this.#isVouchedFor ||= hasTaken && !state.isEdge(peer) && (isPeerReady || this.#storedMembers.has(peer))
     beats.missed(peer, 0)
     const result = hasTaken ? await sync.with(peer) : 'failed'
     if (result === 'complete' && state.caughtUpWith.has(peer)) this.#hasReadySource ||= isPeerReady
@@ -107,8 +115,14 @@ export class CatchUp {
 
   #decide(): void {
     const { state, submit } = this.#init
-    if (state.ready) return
+    if (state.ready || this.#wouldGuess()) return
     if (state.isNew ? this.#hasReadySource || this.#isNewCluster() : this.#hasCaughtUp()) submit({ type: 'ready' })
+  }
+
+  /** The wait also ends if the operator removes all other full nodes. */
+  #wouldGuess(): boolean {
+    const { state } = this.#init
+    return state.hasOldData && !this.#isVouchedFor && [...state.members.all()].some(({ id }) => !state.isEdge(id))
   }
 
   /** Decides for a node with a store. A peer that answers slowly on purpose must not keep it waiting forever. */

@@ -72,6 +72,7 @@ export interface PeersInit {
   readonly settled: (queues: QueueSelection) => Promise<void>
   readonly auditHead: () => AuditHead
   readonly isFailing: () => boolean
+  readonly takeTrust?: () => boolean
   readonly unlessFailing: <T>(work: Promise<T>) => Promise<T | undefined>
   readonly answerModule?: (
     protocol: ModuleProtocol,

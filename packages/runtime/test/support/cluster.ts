@@ -138,6 +138,9 @@ export class TestNode {
   /** Nodes to dial. Default: all others. */
   join: readonly TestNode[] | undefined
 
+  /** Stands for the file of `rollcall node trust-data`. */
+  isTrusted = false
+
   constructor(cluster: TestCluster, index: number) {
     this.#cluster = cluster
     this.#index = index
@@ -190,6 +193,11 @@ export class TestNode {
         info: (message, fields) => this.logged.push([message, fields?.entityName]),
       },
       metrics: this.metrics as Metrics,
+      takeTrust: () => {
+        const { isTrusted } = this
+        this.isTrusted = false
+        return isTrusted
+      },
       onFault: (error) => this.faults.push(error),
     })
     await this.runtime.start()
