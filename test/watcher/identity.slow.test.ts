@@ -36,6 +36,23 @@ const end = async (watcher, signal) => {
 
 const counted = (name, count) => until(60_000, `${count} of ${name}`, async () => (await named(name)).length === count)
 
+test('H2: a URL on loopback is one instance for two watchers on one machine, and two on two machines', async () => {
+  const patch = `import fs from 'node:fs'; import module from 'node:module'; const read = fs.readlinkSync
+    fs.readlinkSync = (path, ...rest) => path === '/proc/self/ns/net' ? 'net:[1]' : read(path, ...rest); module.syncBuiltinESMExports()`
+  const elsewhere = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(patch)}` }
+  for (const [at, [variables, instances]] of [
+    [{}, 1],
+    [{}, 1],
+    [elsewhere, 2],
+  ].entries()) {
+    const desk = await newDesk()
+    writeFileSync(desk.path('services.yaml'), `services: [{ name: local, url: '${node.url}/ready' }]\n`)
+    desk.start(['run', '--file', desk.path('services.yaml')], variables)
+    await until(60_000, `watcher ${at}`, async () => (await named('local')).filter(isActive).length === at + 1)
+    assert.equal((await (await fetch(`${node.url}/v1/services/local`)).json()).counts.total, instances)
+  }
+})
+
 describe('the identity of a watcher', { concurrency: true }, () => {
   for (const signal of ['SIGTERM', 'SIGKILL'])
     test(`outlives its host name after ${signal}`, async () => {

@@ -99,7 +99,7 @@ export const UptimeSchema = Type.Object({
       reason: Type.Optional(
         Type.String({
           description:
-            'failed: crashed, check_failed, exited or expired. stopped: revoked. unknown: no_record, node_away, cut_off or not_registered.',
+            'failed: crashed, check_failed, calls_failed, exited or expired. stopped: revoked. unknown: no_record, node_away, cut_off or not_registered.',
         }),
       ),
     }),

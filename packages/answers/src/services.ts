@@ -67,8 +67,9 @@ export const ServiceSchema = Type.Object({
   }),
   counts: Type.Object({
     total: Count('Instances that should run: all but the stopped ones.'),
-    healthy: Count('Active and not suspect.'),
+    healthy: Count('Active, and neither suspect nor failing.'),
     not_checked: Count('Registered by a watcher that has no check for them.'),
+    failing: Count('Active, but their calls fail.'),
     suspect: Count('Active, but their connection is lost.'),
     unknown: Count('Their watchers are gone.'),
     failed: Count('Inactive after a silence, a failed check or an exit.'),
@@ -122,11 +123,12 @@ export const RouteSchema = Type.Object({
   version: Type.Optional(Type.String()),
   labels: Type.Optional(Type.Record(Type.String(), Type.String())),
   suspect: Type.Boolean(),
+  failing: Type.Optional(Type.Boolean({ description: 'Present if its calls fail.' })),
 })
 
 export const routesSchema = (max: number) => ({
   instances: Type.Array(RouteSchema, {
-    description: `Up to ${max} of the selected active instances. Suspects only if no healthy one is selected.`,
+    description: `Up to ${max} of the selected active instances. Suspect and failing ones only if no healthy one is selected.`,
   }),
   instances_total: Type.Integer({ description: 'Number of these instances, also beyond the length of the list.' }),
 })

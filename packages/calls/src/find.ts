@@ -1,6 +1,6 @@
 /** Finds single tools of the services that run now. */
 import { isTextShown, mayKnow, toolOrUse, type Viewer } from '@rollcall/access'
-import { isRouted, type Principal, titleOf } from '@rollcall/core'
+import { type EntityView, isRouted, type Principal, titleOf } from '@rollcall/core'
 import type { EncoderAbsence, EncoderPort } from '@rollcall/module'
 import { fail, firstSentence, isReadOnly, ok, type Result, signatureOf } from '@rollcall/protocol'
 import type { Callability } from './callability.ts'
@@ -104,10 +104,12 @@ const bestOf = (
     if (read.length === CANDIDATES_MAX || score * CALLABLE_LEAD < (read[offset + limit - 1]?.candidate.score ?? 0))
       break
     // With one instance, the match says that it has the tool, and its list need not be parsed.
-    const isCallable = routed.some(
-      (entity) => callability.passes(caller, entity, name) && (routed.length === 1 || toolsOf(entity).has(name)),
-    )
-    if (isCallable || onlyCallable !== true) read.push({ candidate, rank: isCallable ? score * CALLABLE_LEAD : score })
+    const takes = (entity: EntityView): boolean =>
+      callability.passes(caller, entity, name) && (routed.length === 1 || toolsOf(entity).has(name))
+    // A tool whose calls fail everywhere loses its lead, so that a like one that works comes first.
+    const works = routed.some((entity) => entity.isFailing !== true && takes(entity))
+    if (works || onlyCallable !== true || routed.some(takes))
+      read.push({ candidate, rank: works ? score * CALLABLE_LEAD : score })
   }
   return read.sort((one, other) => other.rank - one.rank).map(({ candidate }) => candidate)
 }

@@ -1,6 +1,6 @@
 /** Chooses the instances to which a call may go, and their order (R10). */
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { decide, decisionAmong, type Request } from '@rollcall/access'
 import {
   type CatalogService,
@@ -13,17 +13,31 @@ import {
 } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import type { Failure } from '@rollcall/protocol'
-import { compareText, fail, ok, type Result } from '@rollcall/protocol'
+import { compareText, type EntityId, fail, ok, type Result } from '@rollcall/protocol'
 
 /** Rendezvous hashing: every node sends a caller to the same instance, and only the callers of a lost one move. */
-export const hashFor = ({ subject }: Principal, entity: EntityView): string =>
-  createHash('sha256').update(`${entity.id} ${subject}`).digest('hex')
+export const hashFor = ({ subject }: Principal, { id }: Pick<EntityView, 'id'>): string =>
+  hash('sha256', `${id} ${subject}`)
 
-const rankOf = (caller: Principal, entity: EntityView): string =>
-  `${Number(!isRouted(entity) || entity.record.profile.callable?.obstacle !== undefined)}${routeRankOf(entity)}` +
-  (isRouted(entity) ? hashFor(caller, entity) : '')
+/** The other watchers of an instance take the callers of one whose calls fail, and so soon know whether the server is at fault (H9). */
+const rankOf = (caller: Principal, entity: EntityView, failing: ReadonlySet<EntityId>): string => {
+  const group = `${Number(!isRouted(entity) || entity.record.profile.callable?.obstacle !== undefined)}${routeRankOf(entity)}`
+  if (!isRouted(entity)) return group
+  const others = failing.size === 0 ? [] : (entity.coObservers?.() ?? []).filter((id) => failing.has(id))
+  return group + [entity.id, ...others].map((id) => hashFor(caller, { id })).sort()[0]
+}
 
-/** Returns the instances that permit the request: healthy ones, then suspects, then those to which no call passes. */
+/** Returns true if the caller would go to this instance if all were healthy. */
+export const belongsTo = (
+  caller: Principal,
+  instance: EntityView,
+  choices: readonly { readonly entity: EntityView }[],
+): boolean => {
+  const own = hashFor(caller, instance)
+  return choices.every(({ entity }) => hashFor(caller, entity) >= own)
+}
+
+/** Returns the instances that permit the request: healthy ones, then the last resorts, then those to which no call passes. */
 export const inOrderFor = <Choice extends { readonly entity: EntityView }>(
   registry: Registry,
   caller: Principal,
@@ -46,7 +60,8 @@ export const byRankFor = <Choice extends { readonly entity: EntityView }>(
   choices: readonly Choice[],
 ): readonly Choice[] => {
   if (choices.length === 1) return choices
-  const ranked = choices.map((choice) => ({ choice, rank: rankOf(caller, choice.entity) }))
+  const failing = new Set(choices.filter(({ entity }) => entity.isFailing).map(({ entity }) => entity.id))
+  const ranked = choices.map((choice) => ({ choice, rank: rankOf(caller, choice.entity, failing) }))
   return ranked.sort((one, other) => compareText(one.rank, other.rank)).map(({ choice }) => choice)
 }
 

@@ -44,6 +44,9 @@ export interface Answer {
  */
 const RECENTLY_USED = { keepAliveTimeout: 1_000, keepAliveMaxTimeout: 1_000 }
 
+/** Under steady traffic, a name would otherwise never be looked up again. */
+const CONNECTION_AGE_MS = 60_000
+
 /** Keeps connections open between requests. */
 export class ConnectionPool {
   readonly #agents = new Map<string, Undici.Agent>()
@@ -93,8 +96,10 @@ const attempt = async (undici: typeof Undici, outgoing: Outgoing): Promise<Answe
       ...(!isRepeatable && RECENTLY_USED),
     })
     agent =
-      pool?.agentOf(`${url.protocol} ${way.proxy?.origin} ${isRepeatable}`, () => new undici.Agent(options())) ??
-      new undici.Client(origin, options())
+      pool?.agentOf(
+        `${url.protocol} ${way.proxy?.origin} ${isRepeatable}`,
+        () => new undici.Agent({ ...options(), clientTtl: CONNECTION_AGE_MS }),
+      ) ?? new undici.Client(origin, options())
     const path = outgoing.path ?? url.pathname + url.search
     const answered = agent.request({
       origin,

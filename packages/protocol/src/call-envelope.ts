@@ -50,6 +50,8 @@ export interface CallEnvelope {
   readonly caller: string
   /** The user name of a login, or the note of a token. */
   readonly callerName?: string | undefined
+  /** Who counts as one caller for the health of the instance (H9). Without it, a failure does not count. */
+  readonly party?: string | undefined
   /** Names and ids of the teams of the caller. */
   readonly teams: readonly string[]
   /** Absent if no rule concerns the request. */
@@ -57,6 +59,8 @@ export interface CallEnvelope {
   readonly session: ClientSession | WindowSession
   /** The node would try another instance if this one has no room. */
   readonly hasOthers: boolean
+  /** The watcher may answer with the retry `healthier_then_same`. */
+  readonly mayMove?: boolean | undefined
   /** All nodes take the ids of tasks that have a seal, and cancel a task whose caller has left before it got the id. */
   readonly tasksLast?: boolean | undefined
   /** Present if the node logs the request. */
@@ -143,10 +147,12 @@ export const envelopeOf = (fields: JsonObject, message: McpMessage | undefined):
     instance,
     caller,
     callerName: optionalText(fields.callerName),
+    party: optionalText(fields.party),
     teams: textsIn(fields.teams),
     permit: permitIn(fields.permit),
     session,
     hasOthers: fields.hasOthers === true,
+    mayMove: fields.mayMove === true,
     tasksLast: fields.tasksLast === true,
     callId: optionalText(fields.callId),
     verb: verb as CallEnvelope['verb'],

@@ -10,9 +10,10 @@ import { cutText } from './user-text.ts'
  * - `same_instance`: the tunnel is away, and may be back in a moment.
  * - `other_instance`: this instance cannot take the call.
  * - `other_then_same`: this instance is full. It makes room if no other one takes the call.
+ * - `healthier_then_same`: the caller's calls fail at this instance. It takes the call if no healthier one does.
  * - `login_holder`: this instance lacks the caller's login, which another one may have.
  */
-const RETRIES = ['same_instance', 'other_instance', 'other_then_same', 'login_holder'] as const
+const RETRIES = ['same_instance', 'other_instance', 'other_then_same', 'healthier_then_same', 'login_holder'] as const
 export type Retry = (typeof RETRIES)[number]
 
 export interface NotRun extends Failure {

@@ -1,10 +1,11 @@
 /** The one vocabulary of health, and the one function that derives it for an entity (H3). */
 import { GOODBYE_REASONS } from './beat.ts'
-import type { Verdict } from './watch.ts'
+import { isOfCalls, type Verdict } from './watch.ts'
 
 export const INSTANCE_STATES = [
   'healthy',
   'not_checked',
+  'failing',
   'suspect',
   'failed',
   'starting',
@@ -22,6 +23,7 @@ const CAUSES = {
   node_unreachable: 'its node is unreachable',
   silence: 'it sends no heartbeats',
   check_failed: 'its check failed',
+  calls_failed: 'its calls fail',
   exited: 'it exited',
   unobserved: 'no watcher observes it',
   no_heartbeat: 'it has sent no heartbeat yet',
@@ -72,6 +74,7 @@ export const because = (is: InstanceState, reason: HealthReason, cause: string =
 export const healthOf = (signs: Signs): Health => {
   const { isActive, isSuspect, inactiveReason: end, watcher, verdict } = signs
   if (end === 'revoked') return because('stopped', end)
+  if (isActive && !isSuspect && verdict?.state === 'failing') return because('failing', 'calls_failed', verdict.cause)
   if (isActive && !isSuspect) return verdict?.state === 'not_checked' ? NOT_CHECKED : HEALTHY
   // The connection and the silence are those of the watcher, and say nothing about what it watches.
   if (watcher !== undefined && (isActive || end === 'silence')) return because('unknown', 'unobserved')
@@ -80,7 +83,7 @@ export const healthOf = (signs: Signs): Health => {
   if (watcher === 'gone') return because('unknown', 'unobserved')
   if (end === undefined) return because('starting', 'no_heartbeat')
   if (end !== 'check_failed') return because('failed', end)
-  return because(signs.mayStart === true ? 'starting' : 'failed', end, verdict?.cause)
+  return because(signs.mayStart === true ? 'starting' : 'failed', end, isOfCalls(verdict) ? undefined : verdict?.cause)
 }
 
 /** Returns a state as people read it. */

@@ -27,11 +27,12 @@ export const FEATURE_NAMES = [
   'guards',
   'narrow_tokens',
   'lasting_tasks',
+  'failing',
 ] as const
 export type Feature = (typeof FEATURE_NAMES)[number]
 
-/** The previous release lacks these, so their first use waits until all members have them. */
-export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens', 'lasting_tasks']
+/** An earlier release lacks these, so their first use waits until all members have them. */
+export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens', 'lasting_tasks', 'failing']
 
 export interface Report {
   /** Number of the process, as in its status. */

@@ -1,4 +1,4 @@
-/** What a watcher writes into records: which entity vouches for an entry, and what its check found (H2, H3). */
+/** What a watcher writes into records: which entity vouches for an entry, and what its check and its calls found (H2, H3, H9). */
 import { isJsonObject, type Json, type JsonObject } from './canonical-json.ts'
 import type { SignatureCheck, Signer } from './crypto.ts'
 import type { FieldType } from './field-types.ts'
@@ -23,6 +23,8 @@ export interface WatcherProof extends JsonObject {
   readonly countersignature?: string
   /** Changes with the watcher's token, so that the new token writes the field and the audit log names it. */
   readonly token_mark?: string
+  /** Present for a URL on loopback, which is the same address only for watchers with the same value here. */
+  readonly machine?: string
 }
 
 export const watcherProofJson = (watcher: Signer, entryKey: Uint8Array): WatcherProof => ({
@@ -50,11 +52,14 @@ export const watcherProofCheck = (
   signature: parseSignature(proof.signature) ?? new Uint8Array(),
 })
 
-const VERDICT_STATES = ['starting', 'failed', 'not_checked'] as const
+const VERDICT_STATES = ['starting', 'failed', 'not_checked', 'failing', 'readmitted'] as const
 export const CAUSE_CHARS_MAX = 300
 export const START_SECONDS_MAX = 86_400
 
-/** Absent while the check passes. A goodbye has no room for a cause, and health data stays at one node. */
+/**
+ * Absent while all is well. A goodbye has no room for a cause, and health data stays at one node. `failing`: its check passes, but
+ * its calls fail. `readmitted`: it was failing, and gets callers again although no call has succeeded since.
+ */
 export interface Verdict extends JsonObject {
   readonly state: (typeof VERDICT_STATES)[number]
   readonly cause?: string
@@ -62,9 +67,17 @@ export interface Verdict extends JsonObject {
   readonly started_ms?: number
   /** Time to start that the owner has set. */
   readonly start_seconds?: number
+  /** When it began to fail, in milliseconds since the Unix epoch. */
+  readonly since_ms?: number
+  /** From when a node may send it a call on trial. */
+  readonly trial_ms?: number
 }
 
-const OPTIONAL_IN_PROOF = ['public_key', 'countersignature', 'token_mark']
+/** Returns true for the verdicts that need the feature `failing`. */
+export const isOfCalls = (verdict: Verdict | null | undefined): boolean =>
+  verdict?.state === 'failing' || verdict?.state === 'readmitted'
+
+const OPTIONAL_IN_PROOF = ['public_key', 'countersignature', 'token_mark', 'machine']
 
 const readProof = (value: Json): WatcherProof | undefined => {
   if (!isJsonObject(value) || typeof value.entity_id !== 'string' || typeof value.signature !== 'string')
@@ -82,7 +95,7 @@ const isUpTo = (value: Json | undefined, max: number): value is number =>
 
 const readVerdict = (value: Json): Verdict | undefined => {
   if (!isJsonObject(value)) return undefined
-  const { cause, started_ms: startedMs, start_seconds: seconds } = value
+  const { cause, started_ms: startedMs, start_seconds: seconds, since_ms: sinceMs, trial_ms: trialMs } = value
   const state = VERDICT_STATES.find((one) => one === value.state)
   return (
     state && {
@@ -90,6 +103,8 @@ const readVerdict = (value: Json): Verdict | undefined => {
       ...(typeof cause === 'string' && cause !== '' && { cause: cutText(cause, CAUSE_CHARS_MAX) }),
       ...(isUpTo(startedMs, 2 ** 44) && { started_ms: startedMs }),
       ...(isUpTo(seconds, START_SECONDS_MAX) && { start_seconds: seconds }),
+      ...(isUpTo(sinceMs, 2 ** 44) && { since_ms: sinceMs }),
+      ...(isUpTo(trialMs, 2 ** 44) && { trial_ms: trialMs }),
     }
   )
 }
@@ -115,4 +130,6 @@ export const verdict: FieldType<Verdict | undefined> = objectField(readVerdict, 
   cause: { type: 'string' },
   started_ms: { type: 'number' },
   start_seconds: { type: 'number' },
+  since_ms: { type: 'number' },
+  trial_ms: { type: 'number' },
 })

@@ -1,6 +1,7 @@
 /** What the pipeline is given, and the steps in which the two kinds of sessions differ. */
 
 import type { CallEnvelope, CallFailure, Frame } from '@rollcall/protocol'
+import type { Seen } from './health/findings.ts'
 import type { Access } from './logins/access.ts'
 import type { Offer } from './own-address/offered.ts'
 import type { CalledServer, Link } from './sessions/called-server.ts'
@@ -16,8 +17,13 @@ export interface Incoming {
   readonly write: (frame: Frame) => Promise<void> | undefined
 }
 
+export interface Judged extends Incoming {
+  /** Each step adds what it learns about the health of the server. */
+  readonly seen: Seen
+}
+
 /** A request that the owner allows. */
-export interface Admitted extends Incoming {
+export interface Admitted extends Judged {
   readonly server: CalledServer
   /** Present if the server gets anything that depends on the caller. */
   readonly access: Access | undefined

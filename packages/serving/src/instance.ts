@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { NOT_CALLABLE, offerRefusal, Permit } from '@rollcall/access/offer'
 import type { Clock, McpDialect } from '@rollcall/client'
+import type { CallHealth } from '@rollcall/client/node'
 import {
   beforeSending,
   type CallFailure,
@@ -21,16 +22,19 @@ import {
   ok,
   parseHandle,
   type Result,
+  type Tool,
   traceIn,
   unclearRequest,
 } from '@rollcall/protocol'
-import { below, type FetcherOptions } from '@rollcall/upstream'
+import { below, type FetcherOptions, TIMEOUT_MS } from '@rollcall/upstream'
 import { CalledAgent } from './agents/called-agent.ts'
 import { AgentTasks } from './agents/tasks.ts'
 import { ConcurrencyLimit } from './concurrency-limit.ts'
 import { diagnose } from './diagnosis.ts'
-import type { Admitted, Incoming } from './exchange.ts'
+import type { Admitted, Incoming, Judged } from './exchange.ts'
 import { NO_SESSION, offline } from './failures.ts'
+import { CallJudge } from './health/call-judge.ts'
+import type { Seen } from './health/findings.ts'
 import { Accounts } from './logins/accounts.ts'
 import type { ServerLogins } from './logins/server-logins.ts'
 import type { LoginStore } from './logins/store.ts'
@@ -41,7 +45,7 @@ import { OwnDefinitions } from './own-definitions.ts'
 import { frameWithout, keysOf, published } from './owners-secrets.ts'
 import { Pipeline, pinnedId } from './pipeline.ts'
 import { DOCUMENT_UNREAD } from './sessions/api-channel.ts'
-import { CalledServer } from './sessions/called-server.ts'
+import { CalledServer, type ServerIdentity } from './sessions/called-server.ts'
 import type { LocalServer } from './sessions/local-server.ts'
 import { allReleased, atMost, SessionPool } from './sessions/pool.ts'
 import { ANYBODY } from './skills/known-skills.ts'
@@ -61,13 +65,15 @@ export interface ServingHost extends Pick<FetcherOptions, 'transport'> {
 }
 
 /** The part of the watcher that checks and reads the server. */
-export interface ServerObserver {
+export interface ServerObserver extends ServerIdentity {
   readonly localServer: LocalServer | undefined
   readonly dialect: McpDialect | undefined
   readonly api: Api | undefined
   readSoon(): void
   /** Also reads a server that is to be read only once. */
   readAgain(): void
+  /** Takes whatever answers next for the right server. */
+  forgetServer(): void
 }
 
 /** The entry of the watcher, as of now. */
@@ -75,6 +81,7 @@ export interface ServedEntry extends Reporter {
   readonly id: EntityId
   readonly team: DeveloperId
   readonly logins: ServerLogins
+  readonly callHealth: CallHealth
   /** Seals the ids of tasks. It is the same after a restart. */
   readonly taskKey: Uint8Array
   target(): ServedTarget
@@ -106,6 +113,7 @@ export class ServedInstance {
   readonly #host: ServingHost
   readonly #entry: ServedEntry
   readonly #pipeline: Pipeline
+  readonly #judge: CallJudge
   readonly #accounts: Accounts
   readonly #loginSteps = new ConcurrencyLimit('steps of logins', 128, 256)
   readonly #taskIds: TaskIds
@@ -130,6 +138,8 @@ export class ServedInstance {
     this.#endReports = new EndReports(clock, entry)
     this.#tasks = new AgentTasks(this.#taskIds, clock, this.#taskEnds)
     this.#skills = new SkillReader(clock, logins)
+    const tools = (): readonly Tool[] => entry.description().value.fields.tools ?? []
+    this.#judge = new CallJudge(entry.callHealth, clock, tools)
   }
 
   /** Gives running calls the time of a drain, and ends all sessions. Later calls open new ones. */
@@ -146,6 +156,8 @@ export class ServedInstance {
     const [observer, sessions] = [this.#entry.observer(), this.sessions.tell({ kind: 'restarted' })]
     const [current, drained, readAgain] = [this.#current, allReleased(sessions), (): void => observer.readAgain()]
     this.#current = undefined
+    observer.forgetServer()
+    if (observer.localServer) this.#entry.callHealth.reset()
     void drained.then(() => current?.server.stop())
     // A server that waits for a key is not started for a reading.
     const mayStart = this.#entry.logins.kind === undefined || this.#entry.logins.reader() !== undefined
@@ -175,17 +187,23 @@ export class ServedInstance {
     const [atMs, startedMs] = [clock.wallMs(), clock.monotonicMs()]
     let last: Frame | undefined
     let named: string | undefined
+    let heardMs = startedMs
+    const seen: Seen = {}
     const noting: Incoming['write'] = (frame) => {
       last = frame
+      if (frame.outcome === undefined && frame.head === undefined) heardMs = clock.monotonicMs()
       named ??= frame.task
       return write(frame)
     }
-    const served = await this.#pipeline.serve({ envelope, signal, write: noting }, () => last === undefined)
+    const served = await this.#pipeline.serve({ envelope, signal, write: noting, seen }, () => last === undefined)
     const failure = served === 'answered' ? undefined : served
     const { callId: id, caller, session, message, headers } = envelope
-    if (id === undefined && (session.kind === 'client' || isListening(envelope))) return failure
     // A task whose id has reached the node also goes on if its call has broken off.
     const begun = last?.outcome === undefined ? parseHandle(named)?.own : last.open?.isNew && last.open.key
+    const end = last?.outcome ?? (signal.aborted ? 'canceled' : (failure ?? 'canceled'))
+    const isOverdue = end === 'canceled' && clock.monotonicMs() - heardMs > this.#timeoutMs
+    if (!begun) void this.#judge.onRequestEnd(envelope, { end, seen, isOverdue })
+    if (id === undefined && (session.kind === 'client' || isListening(envelope))) return failure
     if (begun && id !== undefined) this.#tasks.followToEnd(begun, begunBy(envelope, startedMs))
     const answered = last?.outcome && loggedOutcome(last.outcome, last.open)
     this.#entry.onCall({
@@ -230,7 +248,12 @@ export class ServedInstance {
   }
 
   /** Every task that has outlasted its first call ends here, once. */
+  get #timeoutMs(): number {
+    return this.#entry.target().timeoutMs ?? this.#host.defaults.timeoutMs ?? TIMEOUT_MS
+  }
+
   #onTaskEnd({ key, state, call }: EndedTask): void {
+    if (call !== undefined) this.#judge.onTaskEnd(call.envelope, state)
     if (call?.envelope.callId === undefined) return this.#endReports.add({ key, state })
     const { clock } = this.#host
     const { callId: id, caller, callerName = '', headers } = call.envelope
@@ -245,7 +268,7 @@ export class ServedInstance {
     })
   }
 
-  #admit({ envelope, signal, write }: Incoming): Admitted | CallFailure {
+  #admit({ envelope, signal, write, seen }: Judged): Admitted | CallFailure {
     const { message, teams, permit: given } = envelope
     const first = this.#offered()
     if ('code' in first) return first
@@ -259,6 +282,9 @@ export class ServedInstance {
     if (denial !== undefined) return beforeSending(denial)
     const trouble = this.#trouble(first)
     if (trouble !== undefined) return pinnedId(envelope) ? NO_SESSION : offline(trouble)
+    const passed = this.#judge.passOn(envelope)
+    if (passed !== undefined) return passed
+    seen.isPersonal = access !== undefined
     const server = this.#server(isAgent)
     const { agent } = server
     const permit = agent && given?.approved ? permitOfAgent(given.approved, agent.tools()) : given && new Permit(given)
@@ -279,7 +305,7 @@ export class ServedInstance {
       isStream && offerRefusal(offer().callable, tool, teams) ? undefined : write(frameWithout(keys(), frame))
     const taskIds = this.#taskIds
     taskIds.areLasting = envelope.tasksLast === true
-    return { envelope, signal, write: toCaller, server, access, taskIds, taskEnds: this.#taskEnds, offer, keys }
+    return { envelope, signal, write: toCaller, seen, server, access, taskIds, taskEnds: this.#taskEnds, offer, keys }
   }
 
   /** The node has checked the record, but that may be older than what the owner says now. */
@@ -306,7 +332,7 @@ export class ServedInstance {
     if (known !== undefined && path === known.path && isAgent === (known.server.agent !== undefined))
       return known.server
     if (known !== undefined) void this.retire()
-    const { clock, defaults, transport } = this.#host
+    const { clock, transport } = this.#host
     const [first, observer] = [this.#entry.target(), this.#entry.observer()]
     const address = path === undefined || first.address === undefined ? first.address : below(first.address, path)
     // In a shared session, all callers of an agent would be one.
@@ -316,7 +342,7 @@ export class ServedInstance {
       transport,
       // A replica over HTTP takes the callers of another as it takes them after its own restart.
       holder: observer.localServer ? this.#runId : this.#host.runId,
-      target: { ...first, address, isShared, timeoutMs: first.timeoutMs ?? defaults.timeoutMs },
+      target: { ...first, address, isShared, timeoutMs: this.#timeoutMs },
       pods: () => this.#entry.target().pods ?? [],
       local: observer.localServer,
       common: () => this.#accounts.common,
@@ -324,6 +350,7 @@ export class ServedInstance {
       api: () => observer.api,
       dialect: () => observer.dialect,
       onToolsChanged: () => observer.readSoon(),
+      identity: observer,
     })
     this.#current = { path, server }
     return server

@@ -12,8 +12,17 @@ import {
 import { following, NotSent, Refused, Unreachable, untilAborted } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
 import { ConcurrencyLimit } from './concurrency-limit.ts'
-import type { Admitted, Exchange, Incoming, Served } from './exchange.ts'
-import { failedStart, failureOf, isHeldByOther, lostSession, NO_SESSION, NOT_APPROVED, unusable } from './failures.ts'
+import type { Admitted, Exchange, Judged, Served } from './exchange.ts'
+import {
+  failedStart,
+  failureOf,
+  isHeldByOther,
+  lostSession,
+  NO_SESSION,
+  NOT_APPROVED,
+  offline,
+  unusable,
+} from './failures.ts'
 import { ClientExchange } from './own-address/client-exchange.ts'
 import { whyNotOffered } from './own-address/offered.ts'
 import { published } from './owners-secrets.ts'
@@ -45,7 +54,7 @@ const basisOf = ({ envelope, access, server }: Admitted): SessionBasis => ({
 
 export class Pipeline {
   readonly #sessions: SessionPool
-  readonly #admit: (incoming: Incoming) => Admitted | CallFailure
+  readonly #admit: (incoming: Judged) => Admitted | CallFailure
   /** Answers and cancellations have a limit of their own, because the calls wait for them. */
   readonly #limits = {
     calls: new ConcurrencyLimit('calls', 128, 256),
@@ -55,13 +64,13 @@ export class Pipeline {
   /** When each caller was last passed to another instance. It must stay there, also when there is room here again. */
   readonly #passed = new LruMap<string, number>(PASSED_MAX)
 
-  constructor(sessions: SessionPool, admit: (incoming: Incoming) => Admitted | CallFailure) {
+  constructor(sessions: SessionPool, admit: (incoming: Judged) => Admitted | CallFailure) {
     this.#sessions = sessions
     this.#admit = admit
   }
 
   /** Never rejects, and never repeats a call that may have run. @param mayRepeat false once the answer has begun. */
-  async serve(incoming: Incoming, mayRepeat: () => boolean): Promise<Served> {
+  async serve(incoming: Judged, mayRepeat: () => boolean): Promise<Served> {
     const request = this.#admit(incoming)
     if ('code' in request) return request
     const { envelope, signal } = request
@@ -77,8 +86,10 @@ export class Pipeline {
     if (served.retry === 'other_instance' && !signal.aborted && mayRepeat()) {
       // A server over HTTP that has restarted has forgotten its sessions.
       const isLost = found?.isOpen === false
-      if (isLost || (isHeldByOther(served) && this.#sessions.endAbandoned(caller)))
+      if (isLost || (isHeldByOther(served) && this.#sessions.endAbandoned(caller))) {
+        Object.assign(incoming.seen, { error: undefined, status: undefined })
         return this.serve(incoming, () => false)
+      }
     }
     return published(served, request.offer())
   }
@@ -127,6 +138,8 @@ export class Pipeline {
       const link = session.link ?? (await untilAborted(left, session.opening))
       return await following([left, session.signal], async (ending) => {
         const tool = calledTool(envelope.message)
+        const stranger = server.doubt && (await untilAborted(ending.signal, server.doubt))
+        if (stranger !== undefined) return offline(stranger)
         const fingerprint = tool === undefined ? tool : await exchange.fingerprintIn(session, link, ending.signal)
         // The node has checked the definition in the registry. That of this session can differ.
         const verdict = (tool !== undefined && request.offer().permit?.verdict(tool, () => fingerprint)) || 'passes'
@@ -138,6 +151,8 @@ export class Pipeline {
       })
     } catch (error) {
       const cause: unknown = session.link?.channel.ended.reason ?? error
+      const isOurs = session.signal.aborted && !session.isBroken && (session.link || error === session.signal.reason)
+      if (!isOurs && !left.aborted) Object.assign(request.seen, { error: cause, isSent })
       if (isGreeting) void session.close('did not begin')
       if (left.aborted) return isSent ? failureOf(cause) : unusable(error)
       if (isGreeting || !session.link) return failedStart(server, this.#sessions.hasOthers(session), cause)

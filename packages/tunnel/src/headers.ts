@@ -6,6 +6,8 @@ export const HEADER = {
   /** Id of the entity that is called. */
   agent: 'rollcall-agent',
   caller: 'rollcall-caller',
+  /** Who counts as one caller for the health of the agent. Absent for a caller without a token. */
+  party: 'rollcall-party',
   teams: 'rollcall-teams',
   /** `call` if the token of the caller has that scope. */
   scope: 'rollcall-scope',

@@ -1,5 +1,6 @@
 export * from './backoff.ts'
 export * from './call-words.ts'
+export * from './failure-streaks.ts'
 export * from './lru-map.ts'
 export * from './short-lived-map.ts'
 export * from './token-buckets.ts'

@@ -1,5 +1,6 @@
 /** What sources tell the loop. */
 import type { EntityFields, HeartbeatSession, Refusal, RegisterOptions, RollcallError } from '@rollcall/client'
+import type { CallHealth } from '@rollcall/client/node'
 import { type Callable, foldText, type Signer, type Tool } from '@rollcall/protocol'
 import type { ForCallers, OAuthOptions } from '@rollcall/serving/types'
 import type { Pod } from '@rollcall/upstream/types'
@@ -124,6 +125,8 @@ export interface Self {
   /** The owner also writes the record with `register` or `update`, so what it already says wins over what is detected. */
   readonly sharesRecord: boolean
   readonly listener: SelfListener
+  /** Of an exposed port, whose requests do not pass the watcher. */
+  readonly callHealth?: CallHealth | undefined
 }
 
 export interface SelfListener {

@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url'
+import { CallHealth } from '@rollcall/client/node'
 import { mcpMessage, meaningOfTool, toolRequest } from '@rollcall/protocol'
 import { ServedInstance, ServerLogins } from '@rollcall/serving'
 import { ManualClock } from '@rollcall/testkit'
@@ -18,8 +19,9 @@ export const smallPool = async (command = SMALL_SERVER, options = {}, members = 
       id: `zns:${'a'.repeat(32)}`,
       target: () => target,
       description: () => new Description(),
-      observer: () => ({ localServer }),
+      observer: () => ({ localServer, forgetServer: () => undefined }),
       logins: new ServerLogins({ target: () => target }),
+      callHealth: new CallHealth(clock),
       isOffered: () => true,
       onCall: () => undefined,
       trouble: () => undefined,

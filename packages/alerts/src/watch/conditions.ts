@@ -19,8 +19,10 @@ export interface Failing {
   readonly is: 'suspect' | 'inactive'
   readonly record: EntityRecord
   readonly lastBeatMs: number
-  readonly reason: 'connection_lost' | 'node_unreachable' | 'silence' | 'check_failed' | 'exited'
+  readonly reason: 'connection_lost' | 'node_unreachable' | 'silence' | 'check_failed' | 'calls_failed' | 'exited'
   readonly cause?: string | undefined
+  /** Present if the failure has not begun with the last beat. */
+  readonly sinceMs?: number
   /** Time of the last beat that all nodes know. */
   readonly evidenceMs: number
   /** Latest time at which it can have become inactive; infinite for a suspect. */
@@ -33,6 +35,22 @@ const GONE = { is: 'gone' } as const
 const PEERS_MAX = 3
 const ASKED_AT_ONCE = 8
 const TIMEOUT_MS = 2_000
+
+/** Its heartbeats go on, so the time of its record stands in for that of its last beat. */
+const failingCalls = (record: EntityRecord, cause: string | undefined): Failing => {
+  const sinceMs = record.profile.verdict?.since_ms ?? record.updatedAtMs
+  return {
+    is: 'inactive',
+    record,
+    lastBeatMs: record.updatedAtMs,
+    reason: 'calls_failed',
+    cause,
+    sinceMs,
+    evidenceMs: sinceMs,
+    endMs: Infinity,
+    isReported: true,
+  }
+}
 
 export class Conditions {
   readonly #init: AlertsInit
@@ -55,6 +73,7 @@ export class Conditions {
     const { record, beat: own } = entity
     if (own === undefined) return { is: 'stopped', record, lastBeatMs: 0 }
     if (isUp(entity.health)) return { is: 'healthy', record, lastBeatMs: own.timeMs }
+    if (entity.health.is === 'failing') return failingCalls(record, entity.health.cause)
     const opinion = this.#opinions.get(record.id)
     if (opinion === 'gone') return GONE
     const beat = typeof opinion === 'object' && opinion.timeMs > own.timeMs ? opinion : own

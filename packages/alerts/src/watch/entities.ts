@@ -35,9 +35,15 @@ const isReportedByOther = ({ registry, vitals, ledger }: Scene, id: EntityId): b
   vitals.entity(id)?.observed !== undefined &&
   (registry.catalog.instanceOf(id)?.entityIds ?? []).some((other) => isOpen(ledger.latest(other)))
 
-/** A node that missed the failure also shows the entity as healthy, but it knows no later beat. */
-export const hasReturned = (condition: Condition, down: AlertEvent): boolean =>
-  condition.is === 'healthy' && condition.lastBeatMs > (down.lastBeatMs ?? 0)
+/** A node that missed the failure also shows the entity as healthy, but it knows no later beat, or no later verdict on its calls. */
+export const hasReturned = (condition: Condition, down: AlertEvent): boolean => {
+  if (condition.is !== 'healthy' || isReadmitted(condition)) return false
+  return (down.reason === 'calls_failed' ? condition.record.updatedAtMs : condition.lastBeatMs) > (down.lastBeatMs ?? 0)
+}
+
+/** It gets callers again, but nothing shows yet that it works (H9). */
+export const isReadmitted = (condition: Condition): boolean =>
+  condition.is === 'healthy' && condition.record.profile.verdict?.state === 'readmitted'
 
 /** Returns true for a failure that is neither old nor explained by the latest event. */
 export const isNews = (
@@ -63,7 +69,8 @@ const down = (scene: Scene, failing: Failing, latest: AlertEvent | undefined): F
   describe: (seenMs) => {
     const { record, reason, cause, lastBeatMs } = failing
     const lateMs = reason === 'connection_lost' ? REPORT_MS : scene.vitals.times.suspectMs
-    const sinceMs = failing.is === 'suspect' ? Math.max(lastBeatMs, Math.round(seenMs - lateMs)) : lastBeatMs
+    const endMs = failing.is === 'suspect' ? Math.max(lastBeatMs, Math.round(seenMs - lateMs)) : lastBeatMs
+    const { sinceMs = endMs } = failing
     const isRepeat = sinceMs - record.registeredAtMs < SHORT_LIFE_MS && replacesFailed(scene, failing)
     return {
       ...describeEntity(scene, record),
@@ -83,6 +90,7 @@ const holdMs = (scene: Scene, failing: Failing, latest: AlertEvent | undefined):
     (conditions.confirm(failing.record.id) === undefined || !scene.hadTimeToReturn(vitals.entity(failing.record.id)))
   )
     return Infinity
+  if (failing.reason === 'calls_failed') return scene.downAfterMs
   if (failing.is === 'suspect') return scene.downAfterMs - (failing.isReported ? 0 : unnoticedMs(scene))
   // This node lacks a beat that a peer knows, and is about to get it.
   if (

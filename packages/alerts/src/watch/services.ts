@@ -4,11 +4,11 @@
  */
 
 import type { CatalogService } from '@rollcall/core'
-import { isFailing, type ServiceHealth } from '@rollcall/core'
+import { isBroken, type ServiceHealth } from '@rollcall/core'
 import type { EntityRecord, ServiceId, ServiceRecord, ServiceState } from '@rollcall/protocol'
 import { isOpen, PLANNED, typeOf } from '../event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
-import { hasReturned, isNews } from './entities.ts'
+import { hasReturned, isNews, isReadmitted } from './entities.ts'
 import {
   closing,
   type Description,
@@ -38,6 +38,8 @@ interface Evidence {
   readonly stopped: Loss[]
   /** Instances with an open alert and without a replacement. */
   unrecovered: number
+  /** Those of them that count as healthy, although no call has succeeded since. */
+  readmitted: number
   /** Some instance has a state that may still turn out either way. */
   isPending: boolean
 }
@@ -64,14 +66,14 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
     lastLabels.delete(id)
     return latest !== undefined && isOpen(latest) ? closing(latest, scene.upAfterMs) : undefined
   }
-  const { records, failed, stopped, unrecovered, isPending } = evidenceOf(scene, id)
+  const { records, failed, stopped, unrecovered, readmitted, isPending } = evidenceOf(scene, id)
   if (records.length > 0) lastLabels.set(id, labelsOf(records))
-  const healthy = health.counts.healthy + health.counts.not_checked
+  const healthy = health.counts.healthy + health.counts.not_checked - readmitted
   const before = SEVERITY[latest === undefined ? '' : typeOf(latest)] ?? 0
   // An instance that failed and is now starting or unobserved has not recovered.
   const type =
     TYPES[health.is] === 'service.up' && before > 0 && unrecovered > 0 ? 'service.degraded' : TYPES[health.is]
-  if (type === undefined || (healthy === 0 && isPending)) return 'unclear'
+  if (type === undefined || (healthy === 0 && (isPending || readmitted > 0))) return 'unclear'
   const severity = SEVERITY[type] ?? 0
   const isRecovery = healthy > 0 && severity < before
   const losses = [...failed, ...(healthy > 0 ? [] : [...stopped, ...(removed ? [removed] : [])])]
@@ -86,6 +88,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
   const recalled = isRecovery || known?.atMs ? undefined : recordedStop(health, service)
   const cause = recalled ?? known
   const labels = cause?.labels ?? lastLabels.get(id)
+  const broken = health.counts.failed + health.counts.failing + health.counts.suspect
   const finding = (holdMs: number): Finding => ({
     type: type === 'service.stopped' ? 'service.down' : type,
     holdMs,
@@ -94,7 +97,7 @@ export const judgeService = (scene: Scene, id: ServiceId, removed: Loss | undefi
       ...(labels !== undefined && labels.length > 0 && { labels }),
       ...describeService(scene, service, records),
       healthy,
-      failed: type === 'service.stopped' ? 0 : Math.max(unrecovered, health.counts.failed + health.counts.suspect),
+      failed: type === 'service.stopped' ? 0 : Math.max(unrecovered, broken),
       ...(cause && { sinceMs: cause.atMs }),
       ...(!isRecovery && explain(health, cause, failed)),
     }),
@@ -139,7 +142,7 @@ export const describeService = (
 })
 
 const evidenceOf = (scene: Scene, id: ServiceId): Evidence => {
-  const evidence: Evidence = { records: [], failed: [], stopped: [], unrecovered: 0, isPending: false }
+  const evidence: Evidence = { records: [], failed: [], stopped: [], unrecovered: 0, readmitted: 0, isPending: false }
   let isStarting = false
   for (const { entityIds, health } of instancesIn(scene, id)) {
     const [instance] = entityIds
@@ -147,12 +150,13 @@ const evidenceOf = (scene: Scene, id: ServiceId): Evidence => {
     const latest = entityIds.map((one) => scene.ledger.latest(one)).find(isOpen) ?? scene.ledger.latest(instance)
     if (condition.is !== 'gone') evidence.records.push(condition.record)
     // The peers know of an end that this node has missed. Sync will bring it.
-    if (condition.is === 'gone' || (condition.is === 'stopped' && isFailing(health))) evidence.isPending = true
+    if (condition.is === 'gone' || (condition.is === 'stopped' && isBroken(health))) evidence.isPending = true
     else if (condition.is === 'stopped' || (condition.is === 'unknown' && health.is === 'stopped'))
       evidence.stopped.push({ id: instance, atMs: condition.lastBeatMs, reason: 'stopped' })
     else if (latest !== undefined && isOpen(latest) && !hasReturned(condition, latest)) {
       evidence.failed.push(lossOf(latest))
       if (health.reason !== 'replaced') evidence.unrecovered++
+      if (isReadmitted(condition)) evidence.readmitted++
     } else if (condition.is === 'starting') isStarting = true
     else if (condition.is === 'unknown' || isNews(scene, condition, latest)) evidence.isPending = true
   }

@@ -29,6 +29,7 @@ import { PeerLinks } from './peers/peer-links.ts'
 import { PeerServer } from './peers/peer-server.ts'
 import { remoteLocator } from './peers/remote-locator.ts'
 import { Directory } from './routing/directory.ts'
+import { InstanceChoice } from './routing/instance-choice.ts'
 import { type Locate, locator } from './routing/locator.ts'
 import { Tunnels } from './tunnels/tunnels.ts'
 
@@ -79,7 +80,10 @@ export class Relay {
       toAgent: (id) => tunnels.senderOf(id),
       toNode: (node) => links.senders.get(node),
     })
-    const locate = init.config.node.mode === 'edge' ? undefined : logging(init.recorder, locator(init, this.#directory))
+    const locate =
+      init.config.node.mode === 'edge'
+        ? undefined
+        : logging(init.recorder, locator(init, this.#directory, new InstanceChoice(init)))
     this.#locate = locate ?? remoteLocator(links.senders, init.clock)
     this.#callers = new Quota('caller', init.config.relay, init)
     this.#directory.add(self, tunnels.times)

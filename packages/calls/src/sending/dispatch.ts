@@ -32,8 +32,36 @@ export interface Dispatch<T> {
   readonly tunnelWaitMs?: number | undefined
   /** Returns the instances that may take the request, in their order. It is asked again before each try. */
   choices(): Result<readonly Choice[]>
-  /** @param hasOthers another instance would be tried if this one has no room. */
-  send(choice: Choice, hasOthers: boolean): Promise<Attempt<T>>
+  /** Returns the failing instance that is asked first, if there is one. */
+  trialAmong?(choices: readonly Choice[]): Choice | undefined
+  send(choice: Choice, turn: Turn): Promise<Attempt<T>>
+}
+
+export interface Turn {
+  /** Another instance would be tried if this one has no room. */
+  readonly hasOthers: boolean
+  /** The instance has not passed this request on yet. */
+  readonly isFirst: boolean
+  /** It is failing, and gets the request only because nothing better is left. */
+  readonly isLastResort: boolean
+}
+
+const isSound = ({ entity }: Choice): boolean =>
+  entity.isFailing !== true && entity.record.profile.callable?.obstacle === undefined
+
+/**
+ * An instance that has passed a caller on is still better than one that fails for everybody.
+ * @param untried those of `all` that are connected and have not been asked.
+ */
+const bestOf = (
+  all: readonly Choice[],
+  untried: readonly Choice[],
+  tried: ReadonlyMap<EntityId, Retry>,
+): Choice | undefined => {
+  const [first] = untried
+  if (tried.size === 0 || (first !== undefined && isSound(first))) return first
+  const hasPassed = ({ entity }: Choice): boolean => tried.get(entity.id) === 'healthier_then_same'
+  return all.findLast((one) => hasPassed(one) && isSound(one)) ?? all.find((one) => one === first || hasPassed(one))
 }
 
 export class Dispatcher {
@@ -49,7 +77,7 @@ export class Dispatcher {
     return this.#tunnels.has(tunnelOf(entity))
   }
 
-  async dispatch<T>({ service, signal, tunnelWaitMs, choices, send }: Dispatch<T>): Promise<Attempt<T>> {
+  async dispatch<T>({ service, signal, tunnelWaitMs, choices, trialAmong, send }: Dispatch<T>): Promise<Attempt<T>> {
     const untilMs = this.#clock.monotonicMs() + (tunnelWaitMs ?? TUNNEL_WAIT_MS)
     const tried = new Map<EntityId, Retry>()
     let refusal: CallFailure | undefined
@@ -60,14 +88,20 @@ export class Dispatcher {
       const hasTries = [...tried.values()].filter((retry) => retry !== 'login_holder').length < TRIES_MAX
       const left = allowed.value.filter(({ entity }) => hasTries && isRouted(entity) && !tried.has(entity.id))
       const full = allowed.value.find(({ entity }) => tried.get(entity.id) === 'other_then_same')
-      const [next = full, other] = left.filter(({ entity }) => this.isConnected(entity))
+      const connected = left.filter(({ entity }) => this.isConnected(entity))
+      const trial = tried.size === 0 ? trialAmong?.(connected) : undefined
+      const next = trial ?? bestOf(allowed.value, connected, tried) ?? full
+      const other = connected.find((choice) => choice !== next)
       const mayWait = this.#clock.monotonicMs() < untilMs
       if (next === undefined && (left.length === 0 || !mayWait)) {
         const last = allowed.value[0]?.entity
         const why = left.length > 0 ? 'its watcher is not connected' : last && healthIn(last).cause
         return refusal ?? beforeSending(offline(service, last, why ?? 'no instance runs'))
       }
-      const result = next === undefined ? NOT_CONNECTED : await send(next, other !== undefined)
+      const isFirst = next === undefined || !tried.has(next.entity.id)
+      const isLastResort = next !== trial && next?.entity.isFailing === true
+      const turn = { hasOthers: other !== undefined, isFirst, isLastResort }
+      const result = next === undefined ? NOT_CONNECTED : await send(next, turn)
       if (result.ok) return result
       if (signal.aborted) break
       if (result.ran !== 'no' || result.retry === undefined) return result
@@ -78,7 +112,8 @@ export class Dispatcher {
         continue
       }
       // A full instance is asked once more, as the last one. It then makes room if it can.
-      tried.set(next.entity.id, retry === 'other_then_same' && other === undefined ? 'other_instance' : retry)
+      const isDone = retry === 'other_then_same' ? other === undefined : retry === 'healthier_then_same' && !isFirst
+      tried.set(next.entity.id, isDone ? 'other_instance' : retry)
       // An instance that has the caller's login and fails says more than those without it.
       if (retry === 'login_holder') refusal = refusal === undefined || refusal === REPLACED ? result : refusal
       else

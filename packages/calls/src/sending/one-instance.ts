@@ -2,7 +2,7 @@
  * Sends the questions to a guard to one of its instances (Q9). A guard may count, as for a quota, and a second instance would count from
  * zero. So a question goes there only if the first is down. If the first is full, slow or failing, the call is refused instead.
  */
-import { type EntityView, isRouted, type Principal } from '@rollcall/core'
+import { type EntityView, isFallback, isRouted, type Principal } from '@rollcall/core'
 import { compareText, type EntityId, ok } from '@rollcall/protocol'
 import { hashFor } from '../route-call.ts'
 import type { Choice } from './choices.ts'
@@ -19,7 +19,7 @@ export const toOneInstance = <T>(
     offline.has(entity.id) ||
     !isRouted(entity) ||
     entity.record.profile.callable?.obstacle !== undefined ||
-    (entity.suspect === true && !dispatcher.isConnected(entity))
+    (isFallback(entity) && entity.isFailing !== true && !dispatcher.isConnected(entity))
   const firstOf = (all: readonly Choice[]): readonly Choice[] => {
     const running = all.filter(({ entity }) => !isDown(entity))
     running.sort((one, other) => compareText(hashFor(asker, one.entity), hashFor(asker, other.entity)))

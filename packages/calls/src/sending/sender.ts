@@ -1,7 +1,7 @@
 /** Puts one MCP message into an envelope, sends that to an instance, and passes the frames of the answer on (R9). */
 
 import { decideByRules, NOT_APPROVED, UNLIMITED } from '@rollcall/access'
-import type { CatalogService, EntityView } from '@rollcall/core'
+import { type CatalogService, type EntityView, routeRankOf } from '@rollcall/core'
 import type { Result } from '@rollcall/protocol'
 import {
   type Attempt,
@@ -19,11 +19,14 @@ import {
   reworded,
   withoutRetry,
 } from '@rollcall/protocol'
+import { partyOf } from '../health/party.ts'
+import { Trials } from '../health/trials.ts'
 import type { CallsHost } from '../host.ts'
 import { callerFields } from '../logins/ended.ts'
 import { asksForLogin, withLoginLink } from '../logins/links.ts'
 import { isReplacedAt, REPLACED } from '../logins/replaced.ts'
 import { standIn } from '../logins/stand-in.ts'
+import { belongsTo } from '../route-call.ts'
 import { cachedFingerprint, toolsOf } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
@@ -36,6 +39,7 @@ import { isAgent, type Pin, pinnedChoices, pinOfTask, unlessGone } from './pinne
 /** The digits of the instance's id and the watcher's part, so that any node finds the session and none keeps anything. */
 const SESSION = /^([0-9a-f]{32})\.([\w-]{1,64})$/
 const GONE = notRun('session_ended', 'the instance that held this session is gone; begin a new one')
+const FAILS = notRun('session_ended', 'your calls fail at the instance of this session; begin a new one')
 const NO_TASKS = notRun('feature_unavailable', 'the watcher of this tool is too old to run it as a task; upgrade it')
 const OTHER_ACCOUNT = 'you have replaced or ended the login with which this began; begin again'
 
@@ -43,11 +47,13 @@ export class CallSender {
   readonly #host: CallsHost
   readonly #dispatcher: Dispatcher
   readonly #guards: Guards
+  readonly #trials: Trials
   readonly #frames = new FrameReader()
 
   constructor(host: CallsHost, dispatcher: Dispatcher) {
     this.#host = host
     this.#dispatcher = dispatcher
+    this.#trials = new Trials(host.clock)
     this.#guards = new Guards(host, (question, service) => this.send(question, service))
   }
 
@@ -73,10 +79,16 @@ export class CallSender {
       signal,
       tunnelWaitMs: pin?.tunnelWaitMs,
       choices,
-      send: (choice, hasOthers) =>
-        isReplacedAt(registry, { caller, service }, choice.entity)
-          ? Promise.resolve(pin ? notRun(pin.gone.code, OTHER_ACCOUNT) : REPLACED)
-          : this.#sendTo(choice, call, hasOthers),
+      trialAmong: (among) => (pin ? undefined : this.#trialAmong(among, call)),
+      send: async (choice, turn) => {
+        if (isReplacedAt(registry, { caller, service }, choice.entity))
+          return pin ? notRun(pin.gone.code, OTHER_ACCOUNT) : REPLACED
+        // A task has nowhere else to go, and a guard counts. A session is worth leaving only for a healthy instance.
+        const isFree = pin === undefined ? call.asksFor === undefined && !turn.isLastResort : pin.gone === GONE
+        const sent = await this.#sendTo(choice, call, { hasOthers: turn.hasOthers, mayMove: isFree && turn.isFirst })
+        const endsSession = !sent.ok && sent.retry === 'healthier_then_same' && pin !== undefined
+        return endsSession && this.#hasHealthier(call, service, choice) ? FAILS : sent
+      },
     }
     const isQuestion = call.asksFor !== undefined
     const result = await this.#dispatcher.dispatch(
@@ -91,13 +103,49 @@ export class CallSender {
     return ok('ok')
   }
 
-  async #sendTo(choice: Choice, call: McpCall, hasOthers: boolean): Promise<Attempt<CallOutcome>> {
+  /** A caller is tried only where it belongs anyway, because a call elsewhere would run outside its session. */
+  #trialAmong(choices: readonly Choice[], { caller, session }: McpCall): Choice | undefined {
+    const failing = choices.filter(({ entity }) => entity.isFailing).map(({ entity }) => entity)
+    const [first] = failing
+    if (first === undefined || (session.kind === 'window' && session.holder !== undefined)) return undefined
+    const party = partyOf(this.#host.registry, caller, first)
+    const fits = (entity: EntityView): boolean =>
+      failing.length === choices.length || belongsTo(caller, entity, choices)
+    const tried = party === undefined ? undefined : this.#trials.take(failing, party, fits)
+    return choices.find(({ entity }) => entity === tried)
+  }
+
+  #hasHealthier(call: McpCall, service: CatalogService, holder: Choice): boolean {
+    const all = choicesFor(this.#host.registry, call, service)
+    const isHealthier = ({ entity }: Choice): boolean =>
+      entity.id !== holder.entity.id && routeRankOf(entity) === 0 && this.#dispatcher.isConnected(entity)
+    return all.ok && all.value.some(isHealthier)
+  }
+
+  async #sendTo(
+    choice: Choice,
+    call: McpCall,
+    { hasOthers, mayMove }: Pick<CallEnvelope, 'hasOthers' | 'mayMove'>,
+  ): Promise<Attempt<CallOutcome>> {
     const [{ entity }, { verb, headers, message, callId }] = [choice, call]
     const terms = this.#termsAt(choice, call)
     if ('code' in terms) return beforeSending(terms)
     const who = callerFields(this.#host.registry, call.caller)
     const tasksLast = (isAgent(entity) && this.#host.registry.cluster.allSupport('lasting_tasks')) || undefined
-    const envelope = { instance: entity.id, hasOthers, tasksLast, callId, verb, headers, message, ...who, ...terms }
+    const party = partyOf(this.#host.registry, call.caller, entity)
+    const envelope = {
+      instance: entity.id,
+      hasOthers,
+      mayMove,
+      party,
+      tasksLast,
+      callId,
+      verb,
+      headers,
+      message,
+      ...who,
+      ...terms,
+    }
     const result = await this.#exchange(entity, envelope, call)
     if (result.ok || call.signal.aborted || result.retry === undefined) call.onServed?.(entity)
     return result

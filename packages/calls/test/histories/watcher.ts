@@ -1,5 +1,7 @@
 /** The real serving of a watcher, with its disk and its tunnel in memory. It has one instance of each service. */
+
 import { PassThrough, Writable } from 'node:stream'
+import { CallHealth } from '../../../client/src/call-health.ts'
 import { ServedInstance } from '../../../serving/src/instance.ts'
 import { ServerLogins } from '../../../serving/src/logins/server-logins.ts'
 import { LoginStore } from '../../../serving/src/logins/store.ts'
@@ -118,7 +120,14 @@ const entryOf = (id, target, { clock, logins: store }, local) => {
     logins: new ServerLogins({ store, clock, target: () => target, path: nothing, onReaderChange: nothing }),
     target: () => target,
     description: () => ({ isMcp: true, value: { fields: {} } }),
-    observer: () => ({ localServer: target.command && local, readSoon: nothing, readAgain: nothing }),
+    observer: () => ({
+      localServer: target.command && local,
+      readSoon: nothing,
+      readAgain: nothing,
+      forgetServer: nothing,
+      onGreeting: nothing,
+    }),
+    callHealth: new CallHealth(clock),
     isOffered: () => true,
     hasPrivateTools: () => false,
     readsSecrets: () => false,

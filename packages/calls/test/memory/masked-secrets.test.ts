@@ -8,6 +8,7 @@ import { test } from 'node:test'
 import { appended, BEGUN, STREAM, scriptedAgent, sse, status } from '../../../serving/test/support/scripted-agent.ts'
 import { company } from './support/company.ts'
 import { scripts } from './support/programs.ts'
+import { pass } from './support/time.ts'
 
 const { b, support, callable, watch, atEnd } = await company()
 
@@ -148,7 +149,7 @@ test('an agent that streams the key in pieces shows it to no caller, and to no f
       return void response.setHeader('content-type', 'application/json').end(JSON.stringify(card))
     response.writeHead(200, STREAM).write(sse(BEGUN, status('WORKING', SAID)))
     for (const piece of `${KEY} in ${FOLDER}`.match(/.{1,9}/g)) {
-      await new Promise((resolve) => setTimeout(resolve, 2_000))
+      await pass(2_000)
       response.write(sse(appended('a', piece)))
     }
     response.end(sse(status('COMPLETED')))

@@ -32,7 +32,7 @@ const startApi = async (answers = {}) => {
     api.requests.push(got)
     if (url.includes('/orders/')) api.calls.push(got)
     if (Object.hasOwn(answers, url)) return answers[url](response, got)
-    if (url === '/openapi.json') return response.end(api.document, api.onDocument)
+    if (url === '/openapi.json') return response.end(api.document, method === 'GET' ? api.onDocument : undefined)
     if (!url.includes('/orders/')) return response.writeHead(404).end()
     response.setHeader('content-type', 'application/json').end(got.body || '{"ok":true}')
   })

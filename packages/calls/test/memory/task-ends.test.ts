@@ -1,13 +1,13 @@
 /** Tasks that outlast their call, by each entrance and with each end, and what the log of calls says about them. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { RollcallClient } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
 import { OUTCOME_OF_TASK, parseHandle, taskIn } from '@rollcall/protocol'
 import { STREAM, scriptedAgent, sse } from '../../../serving/test/support/scripted-agent.ts'
 import { startLedger, withTasks } from '../nodes/support/ledger.ts'
 import { company, eventually } from './support/company.ts'
+import { pass } from './support/time.ts'
 
 const SETTINGS = ['access.read=token']
 const { cluster, a, b, payments, support, watch, callable, plainOf, atEnd } = await company(SETTINGS)
@@ -94,7 +94,7 @@ describe('R11a: the log has the end of a task about which nobody asks again', { 
       for (const entrance of end === 'failed' ? entrances : [entrances[at % entrances.length]])
         test(`${kind} server, called by ${entrance}, task ${end}`, async () => {
           const server = await offer(`${kind}-${entrance}-${end}`, start)
-          const worked = sleep(WORK_MS)
+          const worked = pass(WORK_MS)
           const startedMs = performance.now()
           await ENTRANCES[entrance](server)
           assert.ok(performance.now() - startedMs < 30_000, 'the id comes before a load balancer ends the request')
@@ -134,7 +134,7 @@ test('R11a: the end is logged while the node of the start is away, and that node
   await callable(server.id, c)
   await ENTRANCES.program(server, c)
   await cluster.stop(c)
-  await sleep(WORK_MS)
+  await pass(WORK_MS)
   server.end('failed')
   const alone = await endOf(server.name)
   assert.deepEqual([alone.outcome, alone.from_watcher, alone.actor.note], ['tool_error', true, 'desk-2'])

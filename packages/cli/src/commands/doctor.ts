@@ -97,8 +97,8 @@ const findIfAnswered = async (context: Context, text: string): Promise<EntityId 
 
 /** Returns the instance that most needs a diagnosis. */
 const worstInstance = (context: Context, { name, instances }: ServiceDetail): EntityId => {
-  const [worst] = ['suspect', 'failed', 'unknown', 'starting', 'healthy', 'not_checked', 'stopped'].flatMap((state) =>
-    instances.filter((instance) => healthIn(instance).is === state),
+  const [worst] = ['suspect', 'failed', 'failing', 'unknown', 'starting', 'healthy', 'not_checked', 'stopped'].flatMap(
+    (state) => instances.filter((instance) => healthIn(instance).is === state),
   )
   const id = parseEntityId(worst?.entity_id ?? '')
   if (id === undefined) throw new LocalError(fail('entity_not_found', `the service ${name} has no instance`))

@@ -77,8 +77,12 @@ const outages = async (context: Context, id: EntityId, uptimePath: string): Prom
   const lines = timeline.map((entry) =>
     timelineLine('type' in entry && !context.quiet ? { ...entry, type: statusInWords(entry.type) } : entry, nowMs),
   )
-  // Heartbeats make an instance active, which says nothing about a server that has no check.
-  const isUnchecked = uptime !== undefined && reportIn(uptime).periods.at(-1)?.reason === 'not_checked'
+  // Heartbeats make an instance active, which says nothing about a server that has no check, or whose calls fail.
+  const periods = uptime === undefined ? [] : reportIn(uptime).periods
+  const isUnchecked = periods.at(-1)?.reason === 'not_checked'
+  const failing = periods
+    .filter(({ reason }) => reason === 'calls_failed')
+    .map(({ from, to }) => `calls failed from ${clockTime(from, nowMs)} to ${clockTime(to, nowMs)}`)
   const more = 'add --since 30d for every period and its cause'
   return {
     json: {
@@ -89,7 +93,7 @@ const outages = async (context: Context, id: EntityId, uptimePath: string): Prom
       ...(uptime && { ...uptime, id }),
     },
     quiet: lines,
-    human: [...(lines.length === 0 ? ['no changes'] : lines), ...(isUnchecked ? ['not checked'] : [])],
+    human: [...(lines.length === 0 ? ['no changes'] : lines), ...failing, ...(isUnchecked ? ['not checked'] : [])],
     notes: [
       ...(typeof since === 'string' ? [`changes before ${clockTime(since, nowMs)} may be missing`] : []),
       ...(uptime === undefined ? [] : [`uptime in the last 24 hours: ${percentText(reportIn(uptime))}; ${more}`]),

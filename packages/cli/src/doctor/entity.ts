@@ -20,6 +20,9 @@ const HOW_TO_START = 'a local server runs only if its entry has a command and th
 export const ofError = (error: RollcallError): Finding =>
   failed(`${error.code}: ${error.message}`, remedyOf(error.code), exitOf(error.code))
 
+const FAILING_REMEDY =
+  'Read the log of its server; rollcall audit log --calls has the failed calls. It gets its callers back when a call succeeds, or when the server restarts.'
+
 export const checkStatus = (entity: Entity, rejection: Rejection | undefined): Finding => {
   const lastHeartbeat = entity.last_heartbeat
   const when =
@@ -29,6 +32,7 @@ export const checkStatus = (entity: Entity, rejection: Rejection | undefined): F
   const reason = rejection === undefined ? '' : `; ${rejectionText(rejection)}`
   const health = healthIn(entity)
   const watcher = entity.observed_by
+  if (health.is === 'failing') return failed(`${healthInWords(health)}, ${when}`, FAILING_REMEDY, EXIT.failed)
   if (watcher && health.is !== 'healthy') {
     const text = `${healthInWords(health)}, by the word of the watcher ${watcher}, ${when}`
     if (health.is !== 'not_checked') return failed(text, watchedRemedy(health, watcher, entity), EXIT.failed)

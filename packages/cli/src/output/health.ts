@@ -68,6 +68,6 @@ export const painted = (
   text: string = stateInWords(state),
 ): string => {
   if (state === 'healthy') return style.green(text)
-  if (state === 'failed' || state === 'down') return style.red(text)
+  if (state === 'failed' || state === 'failing' || state === 'down') return style.red(text)
   return state === 'suspect' || state === 'degraded' ? style.yellow(text) : text
 }

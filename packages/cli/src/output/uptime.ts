@@ -10,6 +10,7 @@ type Period = UptimeReport['periods'][number]
 
 const REASONS: Readonly<Record<string, string>> = {
   check_failed: 'check failed',
+  calls_failed: 'calls failed',
   expired: 'instances expired',
   revoked: 'secret rotated',
   no_record: 'before the history starts',

@@ -1,4 +1,5 @@
 /** Passes the calls that arrive in a tunnel to the exposed port. */
+
 import { Agent, type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http'
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -17,21 +18,27 @@ import {
   refuse,
   rightsIn,
 } from '@rollcall/tunnel'
+import type { CallHealth } from '../call-health.ts'
+import { aging } from '../http/aging-agent.ts'
 import { type ExposedPort, isExposed } from './exposed-port.ts'
+import { judgeRequest } from './findings.ts'
 import { hasOwnOrigin, withoutLocalOrigin } from './local-addresses.ts'
 
 /** Shorter than servers keep an idle connection. A request on one that is closing would fail, and is never repeated. */
 const KEEP_ALIVE_MS = 1_000
 /** HTTP/1.1 ignores the length of these answers. HTTP/2 would compare it with the bytes that follow. */
 const WITHOUT_LENGTH = [101, 204]
+const NOT_FOR_SERVER: ReadonlySet<string> = new Set([HEADER.upgrade, HEADER.scope, HEADER.party])
 
 export class LocalServer {
   readonly #exposed: ExposedPort
   readonly #allow: readonly string[]
+  readonly #health: CallHealth
   readonly #cardPaths: readonly string[]
-  readonly #agent = new Agent({ keepAlive: true, timeout: KEEP_ALIVE_MS })
+  readonly #agent = aging(new Agent({ keepAlive: true, timeout: KEEP_ALIVE_MS }))
 
-  constructor(exposed: ExposedPort, allow: readonly string[]) {
+  constructor(exposed: ExposedPort, allow: readonly string[], health: CallHealth) {
+    this.#health = health
     this.#exposed = exposed
     this.#allow = allow
     this.#cardPaths = cardPlaces(exposed.origin + exposed.path).map(({ url }) => url.slice(exposed.origin.length))
@@ -48,7 +55,7 @@ export class LocalServer {
       return refuse(stream, notRun('forbidden', `the agent exposes only the path ${this.#exposed.path}`))
     const isUpgrade = headers[HEADER.upgrade] !== undefined
     const hasBody = !isUpgrade && !stream.endAfterHeaders
-    const passed = endToEnd(headers, (name) => name === HEADER.upgrade || name === HEADER.scope)
+    const passed = endToEnd(headers, (name) => NOT_FOR_SERVER.has(name))
     if (isUpgrade) Object.assign(passed, { connection: 'Upgrade', upgrade: 'websocket' })
     // Node.js would send the body of a GET or DELETE without any framing, and the server would read it as a request.
     else if (hasBody && passed['content-length'] === undefined) passed['transfer-encoding'] = 'chunked'
@@ -56,6 +63,7 @@ export class LocalServer {
     const { host, port } = this.#exposed
     const local = request({ host, port, method, path, headers: passed, agent: this.#agent })
     this.#follow(local, stream, isUpgrade)
+    if (!readsCard) judgeRequest(this.#health, local, stream, headers)
     if (!hasBody) return void local.end()
     if (passed['content-length'] === undefined) flushHead(local)
     pump(stream, local, { onBroken: () => local.destroy() })

@@ -6,10 +6,12 @@
  * await client.ensure({ name: 'weather', ...tunnel.fields })
  * tunnel.start()
  */
+
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import { type EntityId, type EntityType, entityIdOf, relayRootOf, type Signer } from '@rollcall/protocol'
 import type { EntityFields } from '../answers.ts'
 import { backoffMs } from '../backoff.ts'
+import { CallHealth } from '../call-health.ts'
 import { type CallOptions, type ClientOptions, RollcallClient } from '../client.ts'
 import { pause, systemClock } from '../clock.ts'
 import { RollcallError } from '../errors.ts'
@@ -34,6 +36,8 @@ export interface TunnelOptions extends ExposeOptions, CallOptions, Omit<ClientOp
 }
 
 export class Tunnel {
+  /** What the relayed requests say about the local server. `rollcall run` writes it into the record. */
+  readonly health: CallHealth = new CallHealth(systemClock)
   readonly #options: TunnelOptions
   readonly #client: RollcallClient
   readonly #id: EntityId
@@ -67,7 +71,7 @@ export class Tunnel {
     this.#exposed = found.exposed
     this.#allow = found.allow
     this.#url = found.url
-    this.#local = new LocalServer(found.exposed, found.allow)
+    this.#local = new LocalServer(found.exposed, found.allow, this.health)
   }
 
   /** The relayed address of the exposed port, without a final slash. It changes if the tunnel moves to another relay. */

@@ -5,6 +5,7 @@ import {
   goodbyeReasonOf,
   type Health,
   healthOf,
+  isOfCalls,
   recordIn,
   type Signs,
 } from '@rollcall/protocol'
@@ -32,6 +33,13 @@ export const isWatcherGone = ({ entities }: RegistryState, watcher: EntityId | u
 export const isWatcherPresent = (state: RegistryState, watcher: EntityId | undefined): boolean =>
   watcher !== undefined && state.services.watches.watchers.has(watcher) && !isWatcherGone(state, watcher)
 
+/**
+ * A member that lacks the feature shows a failing instance as healthy, so all do until it is upgraded (V5). It does no other harm,
+ * and may therefore also return later.
+ */
+export const showsFailing = ({ members }: RegistryState): boolean =>
+  [...members.all()].every(({ supported }) => supported?.includes('failing') !== false)
+
 /** Returns the time from which a failing check counts as a failure; 0 if it does at once. */
 export const startEndMs = ({ settings, services }: RegistryState, { entry, live }: EntityState): number => {
   const { verdict, passedMs = 0 } = services.watches.get(entry.id) ?? {}
@@ -56,7 +64,7 @@ export const entityHealth = (state: RegistryState, entity: EntityState, nowMs: n
     inactiveReason: isActive ? undefined : inactiveReasonOf(state, entity, beat),
     isOrphan: suspect && live.suspicion?.isRefuted !== false,
     watcher: watch?.isObserved !== true ? undefined : isWatcherGone(state, watch.watcher) ? 'gone' : 'present',
-    verdict: watch?.verdict,
+    verdict: isOfCalls(watch?.verdict) && !showsFailing(state) ? undefined : watch?.verdict,
     mayStart: watch !== undefined && nowMs < startEndMs(state, entity),
   })
 }

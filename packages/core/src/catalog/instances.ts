@@ -33,7 +33,7 @@ const REPLACED = because('stopped', 'replaced')
 const UNKNOWN_RANK = INSTANCE_STATES.indexOf('unknown')
 
 export const isUp = ({ is }: Health): boolean => is === 'healthy' || is === 'not_checked'
-export const isFailing = ({ is }: Health): boolean => is === 'failed' || is === 'suspect'
+export const isBroken = ({ is }: Health): boolean => is === 'failed' || is === 'failing' || is === 'suspect'
 
 const see = (state: RegistryState, id: EntityId, nowMs: number): Seen | undefined => {
   const entity = state.entities.get(id)
@@ -58,12 +58,16 @@ const bestFirst = (observers: [Seen, ...Seen[]]): Observers => {
   const unknownMs = observers.reduce((ms, { health, endMs }) => (health.is === 'unknown' ? Math.max(ms, endMs) : ms), 0)
   const isRouted = observers.some(({ health, status }) => health.is === 'unknown' && status === 'active')
   // The one that was lost last need not stay active longest, because leases differ.
-  const isStale = ({ mayBeStale, endMs, health, status }: Seen): number =>
-    Number((mayBeStale && endMs < unknownMs) || (isRouted && health.is === 'unknown' && status === 'silent'))
+  const isStale = ({ mayBeStale, endMs, health, status }: Seen): boolean =>
+    (mayBeStale && endMs < unknownMs) || (isRouted && health.is === 'unknown' && status === 'silent')
   // A stop that a watcher saw after the others had gone holds when that watcher goes too.
   const rank = ({ rank, health, watch, endMs }: Seen): number =>
     watch?.watcher !== undefined && endMs > unknownMs ? Math.min(rank, rankOf(health, true)) : rank
-  return observers.sort((a, b) => isStale(a) - isStale(b) || rank(a) - rank(b) || amongEquals(a, b))
+  // A check that passes does not contradict calls that fail.
+  const hasFailing = observers.some(({ health }) => health.is === 'failing')
+  const isOutranked = (one: Seen): number =>
+    Number(isStale(one) || (hasFailing && isUp(one.health) && one.watch?.takesCalls !== true))
+  return observers.sort((a, b) => isOutranked(a) - isOutranked(b) || rank(a) - rank(b) || amongEquals(a, b))
 }
 
 const amongEquals = (a: Seen, b: Seen): number =>
@@ -86,6 +90,15 @@ export const isOverruled = (state: RegistryState, id: EntityId, nowMs: number): 
   return instance.health.is !== 'unknown' || (last !== undefined && beatOfUse(last)?.status === 'inactive')
 }
 
+/** Returns true if the calls of an entity fail, or if it only checks an instance whose calls fail at its other watchers (H9). */
+export const isFailing = (state: RegistryState, id: EntityId, health: Health, nowMs: number): boolean => {
+  if (!isUp(health)) return health.is === 'failing'
+  const { watches } = state.services
+  const watch = watches.get(id)
+  if (watch === undefined || watch.takesCalls || watches.observersAt(watch.key).size < 2) return false
+  return instanceOf(state, id, nowMs)?.health.is === 'failing'
+}
+
 export const instancesOf = (state: RegistryState, ids: Iterable<EntityId>, nowMs: number): readonly Instance[] => {
   const byKey = new Map<string, [Seen, ...Seen[]]>()
   for (const id of ids) {
@@ -106,6 +119,7 @@ export const instancesOf = (state: RegistryState, ids: Iterable<EntityId>, nowMs
 /** A watcher repeats the goodbye of a failed entry after each reconnect, but not its verdict. */
 const sinceMsOf = ({ health, watch, endMs }: Seen): number | undefined => {
   if (isUp(health)) return undefined
+  if (health.is === 'failing') return watch?.verdict?.since_ms ?? watch?.failedMs
   return health.reason === 'check_failed' ? Math.min(endMs, watch?.failedMs ?? endMs) : endMs
 }
 
@@ -114,7 +128,9 @@ const sinceMsOf = ({ health, watch, endMs }: Seen): number | undefined => {
  * replacement that fails needs its own. A watcher lists a failed target only while it is wanted, so none of those is replaced.
  */
 const restarted = (all: readonly Seen[]): readonly Seen[] => {
-  const failed = all.filter(({ health, watch }) => isFailing(health) && watch?.isObserved !== true)
+  const failed = all.filter(
+    ({ health, watch }) => isBroken(health) && health.is !== 'failing' && watch?.isObserved !== true,
+  )
   if (failed.length === 0) return failed
   const starts = all.flatMap(({ health, record }) => (health.is === 'starting' ? [] : record.registeredAtMs))
   starts.sort((a, b) => a - b)

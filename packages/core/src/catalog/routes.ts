@@ -1,14 +1,16 @@
 /** Decides to which entities callers are sent. Every surface asks here, after it has applied its own filters (U1, H2). */
 import type { EntityView } from '../ports/registry/entities.ts'
 
-/** Entities in the JSON of the API fit this too. */
-type Routable = Pick<EntityView, 'status' | 'suspect' | 'isOverruled' | 'coObservers'> & Partial<Pick<EntityView, 'id'>>
+/** Entities in the JSON of the API fit this too. They have their state as a text in place of `isFailing`. */
+type Routable = Pick<EntityView, 'status' | 'suspect' | 'isFailing' | 'isOverruled' | 'coObservers'> &
+  Partial<Pick<EntityView, 'id'>> & { readonly state?: unknown }
 
 /** Returns true if callers may be sent to an entity, at least when no other is healthy. */
 export const isRouted = ({ status, isOverruled }: Routable): boolean => status === 'active' && isOverruled !== true
 
-/** Returns true for an entity that gets callers only if no other is healthy: it is suspect, or its watcher is gone. */
-export const isFallback = (entity: Routable): boolean => entity.suspect === true && isRouted(entity)
+/** Returns true for an entity that gets callers only if no other is healthy: it is suspect, its calls fail, or its watcher is gone. */
+export const isFallback = (entity: Routable): boolean =>
+  (entity.suspect === true || entity.isFailing === true || entity.state === 'failing') && isRouted(entity)
 
 /** Sorts healthy entities first, then fallbacks, then those that get no callers. */
 export const routeRankOf = (entity: Routable): number => (isRouted(entity) ? Number(isFallback(entity)) : 2)

@@ -9,8 +9,8 @@ const ZEROS = Object.fromEntries(INSTANCE_STATES.map((state) => [state, 0])) as 
 
 /** The instances that explain the state of a service, in order of preference. */
 const EXPLAINED_BY: Readonly<Record<ServiceState, readonly InstanceState[]>> = {
-  down: ['failed', 'suspect'],
-  degraded: ['failed', 'suspect'],
+  down: ['failed', 'failing', 'suspect'],
+  degraded: ['failed', 'failing', 'suspect'],
   unknown: ['unknown'],
   healthy: [],
   not_checked: [],
@@ -43,8 +43,15 @@ export const serviceHealth = (instances: readonly Instance[], past: ServicePast,
 const pastCause = (reason: string | undefined): string | undefined =>
   causeOf(reason === 'crashed' || reason === 'expired' ? 'silence' : (reason ?? 'connection_lost'))
 
-const stateOf = ({ healthy, not_checked, suspect, failed, unknown }: ServiceHealth['counts']): ServiceState => {
-  if (failed + suspect > 0) return healthy + not_checked + unknown > 0 ? 'degraded' : 'down'
+const stateOf = ({
+  healthy,
+  not_checked,
+  suspect,
+  failed,
+  failing,
+  unknown,
+}: ServiceHealth['counts']): ServiceState => {
+  if (failed + failing + suspect > 0) return healthy + not_checked + unknown > 0 ? 'degraded' : 'down'
   if (healthy > 0) return 'healthy'
   if (not_checked > 0) return 'not_checked'
   return unknown > 0 ? 'unknown' : 'stopped'

@@ -22,6 +22,8 @@ export interface Watch {
   readonly passedMs: number | undefined
   /** When it got its verdict, if that is a failure. */
   readonly failedMs: number | undefined
+  /** Its watcher passes calls on, and so would learn that they fail. */
+  readonly takesCalls: boolean
   /** Result of `instanceKeyOf`. */
   readonly key: string | undefined
   /** Its container, or the id that its owner gave it. */
@@ -75,14 +77,24 @@ export class WatchIndex {
 
 const watchOf = (record: EntityRecord): Watch | undefined => {
   if (!mayBeMarked(record.bytes)) return undefined
-  const { observedBy, watcherProof, verdict, labels } = record.profile
+  const { observedBy, watcherProof, verdict, labels, callable } = record.profile
   const verdictMs = fieldUpdateTimes(record).get('verdict')
   const passedMs = verdict === undefined ? verdictMs : undefined
-  const failedMs = verdict?.state === 'failed' ? verdictMs : undefined
+  const failedMs = verdict?.state === 'failed' || verdict?.state === 'failing' ? verdictMs : undefined
   if ((observedBy ?? verdict ?? passedMs) === undefined) return undefined
   const isObserved = observedBy !== undefined
   const watcher = isObserved ? watcherProof?.entity_id : undefined
-  return { isObserved, watcher, verdict, passedMs, failedMs, key: instanceKeyOf(record), place: labels?.[ID_LABEL] }
+  const takesCalls = callable !== undefined
+  return {
+    isObserved,
+    watcher,
+    verdict,
+    passedMs,
+    failedMs,
+    takesCalls,
+    key: instanceKeyOf(record),
+    place: labels?.[ID_LABEL],
+  }
 }
 
 const V = 0x76

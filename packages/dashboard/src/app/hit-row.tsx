@@ -12,7 +12,7 @@ const addressesOf = ({ service, entity_url }: Entity): string => {
   if (service === undefined) return entity_url
   const addresses = service.instances
     .slice(0, ADDRESSES)
-    .map(({ entity_url: url, suspect }) => (suspect ? `${url} (suspect)` : url))
+    .map(({ entity_url: url, suspect, failing }) => url + (suspect ? ' (suspect)' : '') + (failing ? ' (failing)' : ''))
   const more = service.instances_total - addresses.length
   return addresses.join(', ') + (more > 0 ? ` and ${more} more` : '')
 }

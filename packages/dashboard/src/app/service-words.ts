@@ -8,6 +8,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   suspect: 'silent',
   down: 'gone',
   failed: 'gone',
+  failing: 'gone',
   stopped: 'stopped',
   starting: 'stopped',
 }
@@ -15,6 +16,7 @@ const TONES: Readonly<Record<string, Tone>> = {
 /** Reasons of the periods of a history. */
 const REASONS: Readonly<Record<string, string>> = {
   check_failed: 'check failed',
+  calls_failed: 'calls failed',
   expired: 'instances expired',
   revoked: 'secret rotated',
   no_record: 'before the history starts',

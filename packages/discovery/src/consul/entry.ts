@@ -82,6 +82,7 @@ const traefikTagsOf = (service: string): readonly string[] => {
 const outputOf = (entity: EntityView): string => {
   const { lastBeatMs } = entity
   const { is, cause } = healthIn(entity)
+  if (entity.isFailing === true) return `failing: ${cause ?? 'its calls fail at another watcher'}`
   if (is === 'not_checked') return 'not checked'
   if (is === 'unknown') return `unknown: ${cause}`
   if (is === 'healthy') return 'sends heartbeats'

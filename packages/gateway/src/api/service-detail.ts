@@ -18,6 +18,7 @@ import { forCaller, readService } from '../views/service-view.ts'
 const WORST: readonly InstanceState[] = [
   'suspect',
   'failed',
+  'failing',
   'unknown',
   'starting',
   'healthy',
@@ -26,7 +27,7 @@ const WORST: readonly InstanceState[] = [
 ]
 const ORDER = field.choice<readonly InstanceState[]>(
   { '': INSTANCE_STATES, best: INSTANCE_STATES, worst: WORST },
-  { description: 'best (default): healthy instances first. worst: suspect and failed ones first.' },
+  { description: 'best (default): healthy instances first. worst: suspect, failed and failing ones first.' },
 )
 export const DETAIL_FIELDS = { ...SELECTOR_FIELDS, order: ORDER, limit: field.limit(200, 1_000), offset: field.count() }
 

@@ -8,6 +8,7 @@ import type { Static } from '@sinclair/typebox'
 const instanceJson = ({
   id,
   suspect,
+  isFailing,
   relayUrl,
   record: { profile, publicKey },
 }: EntityView): Static<typeof RouteSchema> => ({
@@ -18,6 +19,7 @@ const instanceJson = ({
   ...(profile.version === undefined ? {} : { version: profile.version }),
   ...(profile.labels === undefined ? {} : { labels: profile.labels }),
   suspect: suspect === true,
+  ...(isFailing === true && { failing: true }),
 })
 
 export const routesJson = (routes: readonly EntityView[], max: number) => ({

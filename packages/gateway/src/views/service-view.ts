@@ -122,7 +122,9 @@ const healthJson = (
 const offerJson = (entities: readonly EntityView[], instances: readonly Instance[]) => {
   const active = entities.filter(isRouted)
   const ids = new Set(
-    instances.flatMap(({ health, entityIds }) => (isUp(health) || health.is === 'suspect' ? entityIds[0] : [])),
+    instances.flatMap(({ health, entityIds }) =>
+      isUp(health) || health.is === 'suspect' || health.is === 'failing' ? entityIds[0] : [],
+    ),
   )
   const shown = [active.filter(({ id }) => ids.has(id)), active].find(({ length }) => length > 0) ?? entities
   const newest = shown.toSorted((a, b) => b.record.registeredAtMs - a.record.registeredAtMs)

@@ -2,17 +2,27 @@
  * Finds the entities whose health or routing changes without a transition: by a goodbye or a revocation of an inactive one, a verdict, the end of
  * the time to start, the fate of a watcher, or what another observer sees.
  */
-import { beatOfUse, type Clock, type Effects, instanceKeyOf, type RegistryState, startEndMs } from '@rollcall/core'
+import {
+  beatOfUse,
+  type Clock,
+  type Effects,
+  instanceKeyOf,
+  type RegistryState,
+  showsFailing,
+  startEndMs,
+} from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 
 export class QuietChanges {
   readonly #state: RegistryState
   readonly #clock: Clock
   readonly #startEnds = new Map<EntityId, number>()
+  #showsFailing: boolean
 
   constructor(state: RegistryState, clock: Clock) {
     this.#state = state
     this.#clock = clock
+    this.#showsFailing = showsFailing(state)
     for (const id of state.services.watches.ids()) this.#awaitStart(id)
   }
 
@@ -39,11 +49,15 @@ export class QuietChanges {
     return changed
   }
 
-  /** Returns the entities whose time to start has just ended. */
+  /** Returns the entities whose time to start has just ended, or whose verdict counts now that all nodes know it. */
   due(): ReadonlySet<EntityId> {
     const nowMs = this.#clock.wallMs()
     const due = new Set<EntityId>()
     for (const [id, endMs] of this.#startEnds) if (endMs <= nowMs && this.#startEnds.delete(id)) due.add(id)
+    if (this.#showsFailing === showsFailing(this.#state)) return due
+    this.#showsFailing = !this.#showsFailing
+    const { watches } = this.#state.services
+    for (const id of watches.ids()) if (watches.get(id)?.verdict?.state === 'failing') this.#addObservers(due, id)
     return due
   }
 

@@ -1,5 +1,5 @@
 /** Derives search documents from replicated state alone, so equal state gives equal results (F1). */
-import { type EntityState, isSuspect } from '@rollcall/core'
+import { type EntityState, isSuspect, type RegistryState } from '@rollcall/core'
 import {
   declaredProtocols,
   type EntityId,
@@ -112,12 +112,16 @@ class SuspectDocument extends RecordDocument {
 }
 
 /** Returns the search document of a registered entity; undefined for tombstones, developers and watchers. */
-export const documentOf = ({ entry, live, shown }: EntityState): RecordDocument | undefined => {
+export const documentOf = (
+  { services }: RegistryState,
+  { entry, live, shown }: EntityState,
+): RecordDocument | undefined => {
   const record = recordIn(entry)
   if (record === undefined || isWatcher(record)) return undefined
   // Rank by the last gossiped heartbeat, which is the same on all nodes (F1).
   const beat = live.gossiped ?? live.newest
-  const Document = isSuspect(live) ? SuspectDocument : RecordDocument
+  const isLastResort = isSuspect(live) || services.watches.get(record.id)?.verdict?.state === 'failing'
+  const Document = isLastResort ? SuspectDocument : RecordDocument
   return new Document(record, shown === 'active' ? 'active' : 'inactive', beat?.timeMs ?? 0)
 }
 

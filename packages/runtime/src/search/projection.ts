@@ -141,7 +141,7 @@ export class Projection {
     const documents = part.ids.map((id, i) => {
       const entity = id && this.#state.entities.get(id)
       const hash = hashes.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES)
-      return entity && equalBytes(entity.item.hash, hash) ? documentOf(entity) : undefined
+      return entity && equalBytes(entity.item.hash, hash) ? documentOf(this.#state, entity) : undefined
     })
     this.index.restoreDocuments(part, documents)
     for (const document of documents) if (document !== undefined) this.#unlisted.set(document.id, document.record)
@@ -175,7 +175,7 @@ export class Projection {
   }
 
   #refresh(id: EntityId, entity: EntityState | undefined): void {
-    const document = entity === undefined ? undefined : documentOf(entity)
+    const document = entity === undefined ? undefined : documentOf(this.#state, entity)
     const known = this.index.document(id)
     const listed = this.#unlisted.delete(id) || !(known instanceof RecordDocument) ? undefined : known.record
     this.listing.replace(id, listed, document?.record)

@@ -2,7 +2,7 @@
  * Derives the track of each service from its instances, and keeps it in memory for lists. It changes only with the first and
  * the last healthy instance, so one that flaps beside healthy ones takes no room in it.
  */
-import { beatOfUse, instancesOf, isFailing, type RegistryState } from '@rollcall/core'
+import { beatOfUse, instancesOf, isBroken, type RegistryState } from '@rollcall/core'
 import type { NodeId, ServiceId } from '@rollcall/protocol'
 import {
   append,
@@ -89,7 +89,7 @@ export class ServiceTracks {
     if (conditionOf(mark).state !== 'stopped') return mark
     // A stop counts as no outage, so it must not hide an instance that has failed and that nothing has replaced.
     const failing = instancesOf(this.#state, this.#state.services.instances(id), nowMs).filter(({ health }) =>
-      isFailing(health),
+      isBroken(health),
     )
     return (
       failing.map(({ entityIds }) => this.#witness.markOf(this.#state.entities.get(entityIds[0]))).find(isFailure) ??

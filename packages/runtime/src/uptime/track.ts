@@ -20,6 +20,7 @@ const CONDITIONS = {
   unobserved: { state: 'unknown', reason: 'unobserved' },
   not_checked: { state: 'unknown', reason: 'not_checked' },
   starting: { state: 'unknown', reason: 'starting' },
+  failing: { state: 'failed', reason: 'calls_failed' },
 } as const satisfies Record<string, Condition>
 
 export type Mark = keyof typeof CONDITIONS

@@ -1,5 +1,5 @@
 /** Tells what this node knows of an entity now. It knows nothing of one that went silent behind a node that it cannot hear. */
-import { beatOfUse, type Clock, type EntityState, entityHealth, type RegistryState } from '@rollcall/core'
+import { beatOfUse, type Clock, type EntityState, entityHealth, isFailing, type RegistryState } from '@rollcall/core'
 import { type NodeId, recordIn } from '@rollcall/protocol'
 import type { Mark } from './track.ts'
 
@@ -48,7 +48,10 @@ export class Witness {
     const node = this.silentNodeOf(entity)
     if (node !== undefined && this.#awaited.has(this.#state.self)) return 'node_away'
     if (node !== undefined && this.awaits(node)) return 'cut_off'
-    const { is, reason } = entityHealth(this.#state, entity, this.#clock.wallMs())
+    const nowMs = this.#clock.wallMs()
+    const health = entityHealth(this.#state, entity, nowMs)
+    if (isFailing(this.#state, entity.entry.id, health, nowMs)) return 'failing'
+    const { is, reason } = health
     if (is === 'failed') return reason === 'check_failed' || reason === 'exited' ? reason : 'crashed'
     return is === 'unknown' ? 'unobserved' : is
   }

@@ -26,6 +26,9 @@ export class AgentError extends Error {
   readonly isOfProtocol: boolean
   /** No agent takes requests at this path. */
   readonly isWrongPath: boolean
+  /** Of HTTP, and of JSON-RPC. */
+  readonly status: number | undefined
+  readonly code: number | undefined
 
   constructor(error: Json, status?: number) {
     const { message, code, data, details }: JsonObject =
@@ -39,6 +42,8 @@ export class AgentError extends Error {
     ].flat()
     super(`${cutText(texts.join(': '), ERROR_CHARS_MAX)}${numbers.length > 0 ? ` (${numbers.join(', ')})` : ''}`.trim())
     this.isOfProtocol = Number(code) < 0
+    this.status = status
+    this.code = this.isOfProtocol ? Number(code) : undefined
     this.isWrongPath = !this.isOfProtocol && (status === 404 || status === 405)
     this.isUnknownTask = code === TASK_NOT_FOUND || (status === 404 && /task.?not.?found/i.test(JSON.stringify(error)))
   }

@@ -388,7 +388,7 @@ export class AgentTask implements FollowedTask {
       `the task may have begun, and the agent answered with an error: ${reasonOf(error)}${advice}`,
     )
     this.#end(
-      error instanceof EndpointFault || error instanceof Refused ? error : new Refused(refusal),
+      error instanceof EndpointFault || error instanceof Refused ? error : new Refused(refusal, { cause: error }),
       turn.taskId === '',
     )
   }

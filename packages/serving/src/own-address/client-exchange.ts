@@ -131,6 +131,8 @@ export class ClientExchange implements Exchange {
     // A server does not answer a canceled request, which would stay open.
     if (message?.method === 'notifications/cancelled')
       session.requests.get(JSON.stringify(message.params.requestId))?.abort(CANCELED)
+    if (this.#newId !== undefined && !this.#isGuest)
+      this.#request.server.onGreeting(objectAt(reply.response?.value, 'result', 'serverInfo'))
     if (message?.method === 'tools/list') this.#onList(session, message.params.cursor === undefined)
     if (isAsking && !reply.isOver && !reply.isResumable && !isListening(envelope)) throw new Error(LOST_ANSWER)
     const isRefused = reply.response !== undefined && errorIn(reply.response) !== undefined
@@ -140,7 +142,9 @@ export class ClientExchange implements Exchange {
 
   async #pass({ requests }: Session, { channel, client }: Link, ending: AbortController): Promise<void> {
     const [message, reply, { envelope, server, access }] = [this.#message, this.#reply, this.#request]
-    const outgoing = { message, headers: envelope.headers, signal: ending.signal }
+    const { seen } = this.#request
+    const onStatus = (status: number): void => void Object.assign(seen, { status })
+    const outgoing = { message, headers: envelope.headers, signal: ending.signal, onStatus }
     // Without a session, two windows of a caller use the same ids.
     const id = message && isRequest(message) && this.#isPinned ? JSON.stringify(message.value.id) : undefined
     if (id !== undefined) requests.set(id, ending)
@@ -152,6 +156,7 @@ export class ClientExchange implements Exchange {
       const callerHeaders = isShared ? access?.callerHeaders : undefined
       await serveGuest(client, { ...outgoing, callerHeaders }, reply, isShared, this.#tool)
     } finally {
+      seen.code = reply.errorCode
       cancelTimer?.()
       if (id !== undefined && requests.get(id) === ending) requests.delete(id)
     }

@@ -35,7 +35,7 @@ export const serveGuest = async (
   isShared: boolean,
   tool: Tool | undefined,
 ): Promise<void> => {
-  const { message, signal, callerHeaders } = sent
+  const { message, signal, callerHeaders, onStatus } = sent
   if (message === undefined) return listen(session, reply, signal)
   if (!isRequest(message)) return
   const { greeting, channel } = session
@@ -54,7 +54,7 @@ export const serveGuest = async (
   const pass = (one: McpMessage): Promise<void> | undefined => reply.onPart({ message: withIdsOf(message, one) })
   const onNotification: typeof pass = (one) =>
     one.method === TASK_NOTICE || (acceptsStream(sent.headers) && !isAnybodys(one)) ? pass(one) : undefined
-  const options = { signal, headers: Object.fromEntries(headers), callerHeaders, onNotification }
+  const options = { signal, headers: Object.fromEntries(headers), callerHeaders, onNotification, onStatus }
   if (!isOlderThan(session, message)) return pass(await session.ask(message, options))
   reply.adapted = (response) => asOlderResponse(response, tool?.outputSchema)
   await pass(await session.askInRounds(withLogs(message), { ...options, inputSchema: tool?.inputSchema }))

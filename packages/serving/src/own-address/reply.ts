@@ -38,6 +38,8 @@ const outcomeOf = (response: McpMessage): CallOutcome => {
 export class Reply implements Receiver {
   /** The answer to the request, as the server wrote it. Nobody needs that to a call, which could keep megabytes alive. */
   response: McpMessage | undefined
+  /** Of the error with which the server has answered. */
+  errorCode: number | undefined
   /** Returns the id of the session that this answer begins. */
   newSession: () => string | undefined = () => undefined
   /** Gives a response the form of the client's revision. It comes after the rules, which know the server's own definitions. */
@@ -80,6 +82,7 @@ export class Reply implements Receiver {
     const message = offered && offered.method === undefined ? this.adapted(offered) : offered
     const isFinal = asked !== undefined && message !== undefined && message.method === undefined
     if (isFinal && asked.method !== 'tools/call') this.response = sent
+    if (isFinal) this.errorCode = errorIn(message)?.code
     const open = isFinal ? this.openTask(message) : undefined
     if (this.#head !== undefined && this.#state === 'streaming') {
       // The server was slow, so its JSON becomes the last event of our stream. There, only a response to the request ends the wait.

@@ -53,7 +53,7 @@ export class ApiChannel extends ToolChannel {
     return this.#api.tools
   }
 
-  protected async call(message: McpMessage, { signal, headers, callerHeaders }: Outgoing): Promise<Answer> {
+  protected async call(message: McpMessage, { signal, headers, callerHeaders, onStatus }: Outgoing): Promise<Answer> {
     const { fetcher, target, identity } = this.#init
     const api = this.#api
     const name = String(message.params.name)
@@ -63,6 +63,7 @@ export class ApiChannel extends ToolChannel {
     const { method, body } = request
     const init = { method, body, signal, headers: { ...request.headers, ...traceIn(headers) } }
     const response = (await reach(fetcher, urlOf(fetcher.url, request), init, { callerHeaders })).toResponse()
+    onStatus?.(response.status)
     const bytes = await wholeBytes(response, MESSAGE_BYTES_MAX)
     const clean = (text: string): string => cleanText(hideSecrets(text, identity?.secrets ?? []), target)
     const result = api.resultOf({ status: response.status, headers: response.headers, bytes }, clean)

@@ -5,6 +5,7 @@ import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Clock, EndpointFault, type McpDialect } from '@rollcall/client'
+import type { JsonObject } from '@rollcall/protocol'
 import type { Identity } from '@rollcall/upstream'
 import {
   type Channel,
@@ -41,6 +42,13 @@ export interface Link {
 
 export type OpenLink = (signal: AbortSignal) => Promise<Link>
 
+/** Whether the server at the address is still the one that the watcher knows. */
+export interface ServerIdentity {
+  onGreeting(name: string): void
+  /** Present while a reading decides. Resolves with the cause if it is another server. */
+  readonly doubt: Promise<string | undefined> | undefined
+}
+
 export interface CalledServerInit extends Pick<FetcherOptions, 'transport'> {
   readonly clock: Clock
   /** Names this run of the watcher or instance. A node that remembers another name knows of a session that is lost. */
@@ -56,6 +64,7 @@ export interface CalledServerInit extends Pick<FetcherOptions, 'transport'> {
   dialect(): McpDialect | undefined
   /** A server over Streamable HTTP may announce a change for all callers only in the session that has caused it. */
   onToolsChanged(): void
+  readonly identity: ServerIdentity
 }
 
 /** Whose session it is, and what the server gets for them. */
@@ -111,6 +120,16 @@ export class CalledServer {
     if (this.local === undefined) this.#init.onToolsChanged()
   }
 
+  /** Takes what a server over HTTP has said about itself at the start of a session. */
+  onGreeting({ name }: JsonObject): void {
+    const speaksMcp = this.agent === undefined && this.target.openapi === undefined
+    if (speaksMcp && typeof name === 'string') this.#init.identity.onGreeting(name)
+  }
+
+  get doubt(): ServerIdentity['doubt'] {
+    return this.#init.identity.doubt
+  }
+
   /** For a client that greets the server itself. @throws Error */
   async connect(caller: Visitor): Promise<Link> {
     const channel = await this.#channel(caller)
@@ -162,6 +181,7 @@ export class CalledServer {
           return await this.local.open({ prefersStateless, roots: ownRoots(this.target), identity, signal })
         const first = this.#init.dialect() === 'stateless' ? 'discover' : 'initialize'
         const client = await McpClient.open(await this.#channel(caller), { first, signal, clock: this.clock })
+        this.onGreeting(client.greeting.info)
         client.listen()
         return client
       } finally {

@@ -18,6 +18,8 @@ export class Session {
   listed: Map<string, string> | undefined
   /** Open requests that a client can cancel, by their ids. */
   readonly requests = new ShortLivedMap<string, AbortController>()
+  /** The server has ended it, and not the watcher or its caller. */
+  isBroken = false
   readonly #ending = new AbortController()
   readonly #clock: Clock
   readonly #onPhase: (before: SessionState) => void
@@ -58,6 +60,7 @@ export class Session {
     const before = this.#state
     this.#state = stepSession(before, event, this.#clock.monotonicMs())
     if (this.#state.phase === before.phase) return
+    this.isBroken ||= event.kind === 'server_ended'
     this.#cancelTimer()
     this.#onPhase(before)
     if (this.#state.phase === 'ended')

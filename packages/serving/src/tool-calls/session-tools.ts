@@ -3,9 +3,10 @@
 import { EndpointFault } from '@rollcall/client'
 import { type Json, type JsonObject, meaningOfTool, objectAt, type Tool } from '@rollcall/protocol'
 import type { McpClient } from '@rollcall/upstream'
-import { following, isToolsChange, listTools, untilAborted, withoutSecrets } from '@rollcall/upstream'
+import { following, isToolsChange, listTools, NotSent, untilAborted, withoutSecrets } from '@rollcall/upstream'
 import type { Admitted } from '../exchange.ts'
 import type { CalledServer } from '../sessions/called-server.ts'
+import { areMostlyOthers } from '../sessions/other-tools.ts'
 import type { Api } from '../types.ts'
 
 /** Not every server announces a change. */
@@ -40,6 +41,8 @@ export class SessionTools {
   readonly #server: CalledServer
   readonly #secrets: readonly string[] | undefined
   #list: List | undefined
+  /** Those of the latest list. */
+  #names: readonly string[] = []
   #wasRead = false
 
   static of(client: McpClient, request: Admitted): SessionTools {
@@ -111,7 +114,13 @@ export class SessionTools {
         else ending.abort(new Silent(`no answer within ${timeoutMs / 1_000} s`))
       }
       let cancel = clock.schedule(timeoutMs, onLate)
-      return (await listTools(client, ending.signal, onTools, onTool).finally(() => cancel())).tools ?? []
+      const { tools = [] } = await listTools(client, ending.signal, onTools, onTool).finally(() => cancel())
+      const before = this.#names
+      this.#names = tools.map(({ name }) => name)
+      // Without a session, only a new greeting shows whether this is still the same server.
+      const mayBeOther = !client.channel.isStateful && this.#server.api === undefined
+      if (mayBeOther && areMostlyOthers(before, this.#names)) throw new NotSent('has other tools than before')
+      return tools
     })
   }
 }

@@ -99,6 +99,7 @@ export class ToolExchange implements Exchange {
     const response = await this.#ask(session, client, {
       signal,
       headers: envelope.headers,
+      onStatus: (status) => Object.assign(this.#request.seen, { status }),
       inputSchema: this.#tool?.live.inputSchema,
       callerHeaders: server.target.isShared === true ? access?.callerHeaders : undefined,
       onNotification: ({ method, params }) => {
@@ -166,6 +167,7 @@ export class ToolExchange implements Exchange {
       { input_schema: tool?.shown.inputSchema },
       hasFailed && CANNOT_ASK.test(response.text),
     ]
+    if (!needsInput) this.#request.seen.code = error?.code
     // Even the code for invalid arguments can come from a tool that has begun its work.
     if (error !== undefined) {
       const message = `the call may have run, and its server answered with the error ${error.code}: ${error.message}`
@@ -207,5 +209,5 @@ const changed = (tool: Tool): CallFailure =>
   )
 
 /** Loading the validator is slow, and most calls succeed. */
-const breaksSchema = async (tool: Tool | undefined, values: JsonObject): Promise<boolean> =>
+export const breaksSchema = async (tool: Tool | undefined, values: JsonObject): Promise<boolean> =>
   tool?.inputSchema !== undefined && !(await import('./arguments.ts')).fitsSchema(tool.inputSchema, values)

@@ -12,6 +12,8 @@ export interface Outgoing {
   readonly headers: HeaderMap
   /** Say who calls, in a session that all callers share. Unlike `headers`, they follow no redirect to another origin. */
   readonly callerHeaders?: HeaderMap | undefined
+  /** Learns the status of the answer over HTTP, also that of an API behind a tool. */
+  readonly onStatus?: ((status: number) => void) | undefined
   /** Ends the wait for the answer. */
   readonly signal: AbortSignal
 }
@@ -61,8 +63,8 @@ export class TooMuch extends EndpointFault {}
 export class Refused extends Error {
   readonly failure: CallFailure
 
-  constructor(failure: CallFailure) {
-    super(failure.message)
+  constructor(failure: CallFailure, options?: ErrorOptions) {
+    super(failure.message, options)
     this.failure = failure
   }
 }

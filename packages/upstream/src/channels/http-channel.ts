@@ -93,7 +93,7 @@ export class HttpChannel implements Channel {
     return this.#session !== undefined
   }
 
-  async send({ message, headers, callerHeaders, signal }: Outgoing, receiver: Receiver): Promise<void> {
+  async send({ message, headers, callerHeaders, onStatus, signal }: Outgoing, receiver: Receiver): Promise<void> {
     if (this.ended.aborted) throw new NotSent(networkReason(this.ended.reason))
     const init = {
       method: message === undefined ? 'GET' : 'POST',
@@ -122,9 +122,11 @@ export class HttpChannel implements Channel {
         const isOwnResponse = message?.value.id !== undefined && answer?.value.id === message.value.id
         if (message !== undefined && this.isStateful && saysUnknownSession(response.status, text, isOwnResponse))
           throw this.#forgotten()
+        onStatus?.(response.status)
         receiver.onHead?.(response.status, head)
         return receiver.onPart(answer === undefined ? { rest: text } : { message: answer })
       }
+      onStatus?.(response.status)
       receiver.onHead?.(response.status, hasLines ? { ...head, 'content-type': 'text/event-stream' } : head)
       const events = hasLines ? messagesIn(response.text()) : eventsIn(response.text(), messageBytesMax)
       for (let next = await events.next(); next.done !== true; next = await events.next()) {

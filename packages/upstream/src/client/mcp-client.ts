@@ -23,7 +23,16 @@ import {
   responseTo,
   textAt,
 } from '@rollcall/protocol'
-import { type Channel, following, IGNORE, LOST_ANSWER, NotSent, type Receiver, Refused } from '../channels/channel.ts'
+import {
+  type Channel,
+  following,
+  IGNORE,
+  LOST_ANSWER,
+  NotSent,
+  type Outgoing,
+  type Receiver,
+  Refused,
+} from '../channels/channel.ts'
 import { statusInWords } from '../http/plain-fetch.ts'
 import type { HeaderMap } from '../types.ts'
 import { type Greeting, type GreetingOptions, greet, statelessMeta } from './greeting.ts'
@@ -47,6 +56,7 @@ export interface AskOptions {
   readonly signal: AbortSignal
   readonly headers?: HeaderMap
   readonly callerHeaders?: HeaderMap | undefined
+  readonly onStatus?: Outgoing['onStatus']
   /** Of the tool that is called. Without a handshake, it can ask for arguments in headers. */
   readonly inputSchema?: Json | undefined
   /** Gets the notifications about this request, and the lines that the server logs meanwhile. */
@@ -209,12 +219,12 @@ export class McpClient {
   }
 
   async #responseTo(message: McpMessage, options: AskOptions): Promise<McpMessage> {
-    const { signal, callerHeaders, inputSchema, onNotification } = options
+    const { signal, callerHeaders, inputSchema, onNotification, onStatus } = options
     const values = inputSchema && isStateless(message) && textAt(message.text, 'params', 'arguments')
     const mirrored = values ? Object.fromEntries(paramHeaders(inputSchema, values)) : undefined
     const headers = { ...mirrored, ...options.headers, ...this.#headersFor(message) }
     const stream = new AnswerStream((one) => this.#take(one, onNotification))
-    await this.channel.send({ message, headers, callerHeaders, signal }, stream).catch((error: unknown) => {
+    await this.channel.send({ message, headers, callerHeaders, onStatus, signal }, stream).catch((error: unknown) => {
       // A stream that breaks can be resumed like one that has ended.
       if (stream.lastEventId === '' || signal.aborted || error instanceof EndpointFault) throw error
     })

@@ -6,7 +6,8 @@ import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } fro
 import { isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { urlToHttpOptions } from 'node:url'
-import { reasonOf } from '@rollcall/client'
+import { asksForLogin, reasonOf } from '@rollcall/client'
+import { aging } from '@rollcall/client/node'
 import { openTunnel } from '@rollcall/outbound'
 import type { ProxyChoice } from '@rollcall/protocol'
 import type { Route } from './route.ts'
@@ -30,7 +31,7 @@ export interface HttpRequest {
 export const HEADER_BYTES_MAX = 256 * 1024
 /** Long enough for the requests of one reading, and shorter than servers keep an idle connection. */
 const POOL = { keepAlive: true, timeout: 1_000 }
-const [plainPool, securePool] = [new HttpAgent(POOL), new HttpsAgent(POOL)]
+const [plainPool, securePool] = [aging(new HttpAgent(POOL)), aging(new HttpsAgent(POOL))]
 
 const poolOf = ({ protocol }: URL): HttpAgent => (protocol === 'https:' ? securePool : plainPool)
 
@@ -93,16 +94,29 @@ const handOver = async (url: URL, outgoing: HttpRequest, proxy: ProxyChoice): Pr
     // Node would take the name for TLS from the header Host.
     servername: hostname && isIP(hostname) === 0 ? hostname : '',
   })
-  if (!isOfProxy(answer)) return answer
+  if (!(await isOfProxy(answer, () => openTunnel(proxy, authorityOf(url), outgoing.signal)))) return answer
   answer.destroy()
   throw new Error(`the proxy refused the request with status ${answer.statusCode}`)
 }
 
-/** Proxies refuse with 401 and 403, too, which would pass for a living server that asks for a login. */
-const isOfProxy = ({ statusCode = 0, headers }: IncomingMessage): boolean =>
-  statusCode === 407 ||
-  (statusCode >= 400 &&
-    (/^(?:squid|tinyproxy)\b/i.test(String(headers.server)) || /;\s*error=/.test(String(headers['proxy-status']))))
+/**
+ * Proxies refuse with 401 and 403, too, which would pass for a living server that asks for a login. If the answer does not show who
+ * wrote it, a tunnel shows whether the proxy lets anything pass to the server.
+ */
+const isOfProxy = async (
+  { statusCode = 0, headers }: IncomingMessage,
+  tunnel: () => Promise<Socket>,
+): Promise<boolean> => {
+  const saysSo =
+    /^(?:squid|tinyproxy)\b/i.test(String(headers.server)) || /;\s*error=/.test(String(headers['proxy-status']))
+  if (statusCode === 407 || (statusCode >= 400 && saysSo)) return true
+  const isOfApi =
+    /json/i.test(String(headers['content-type'])) || /\bbearer\b/i.test(String(headers['www-authenticate']))
+  if (!asksForLogin(statusCode) || isOfApi || headers.via !== undefined) return false
+  const [opened] = await Promise.allSettled([tunnel()])
+  if ('value' in opened) opened.value.on('error', () => undefined).destroy()
+  return opened.status === 'rejected'
+}
 
 const exchange = (url: URL, outgoing: HttpRequest, way: RequestOptions): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {

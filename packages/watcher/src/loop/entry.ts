@@ -1,11 +1,12 @@
 /** Joins the two halves of the loop for one target: what the observer sees is what the publisher tells the registry. */
 
 import type { Entity } from '@rollcall/client'
+import { CallHealth, NO_CONNECTION } from '@rollcall/client/node'
 import { type CallObstacle, entityIdOf, type JsonObject, parseDeveloperId, taskKeyText } from '@rollcall/protocol'
-import { ServedInstance, ServerLogins, withoutOwnersSecrets } from '@rollcall/serving'
+import { REFUSES_LOGIN, ServedInstance, ServerLogins, withoutOwnersSecrets } from '@rollcall/serving'
 import type { WatcherEvent } from '../event.ts'
 import { adviceOnOffer, adviceOnService } from '../offers/advice.ts'
-import { Obstacles } from '../offers/obstacles.ts'
+import { Obstacles, verdictOfObstacle } from '../offers/obstacles.ts'
 import { obstacleOfAgent } from '../offers/offer.ts'
 import { secretInReach } from '../offers/secret-paths.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
@@ -29,7 +30,7 @@ const PUBLISHED_KEY =
   'its key was published in its URL before, so every reader of the registry may have it; replace the key at the server'
 
 /** Kinds of problems. The same text is reported again only after its kind had none. */
-type Topic = 'reading' | 'check' | 'gap' | 'registry' | 'offer' | 'start' | 'key'
+type Topic = 'reading' | 'check' | 'gap' | 'registry' | 'offer' | 'start' | 'key' | 'calls'
 
 /** Equal for two targets whose callers can keep their sessions. */
 const sessionPart = (target: Target): string =>
@@ -41,6 +42,7 @@ export class Entry {
   readonly #verdict = new Verdict()
   readonly #problems: Partial<Record<Topic, string | undefined>> = {}
   readonly #standing: Standing
+  readonly #callHealth: CallHealth
   readonly #startMs: number
   readonly #rules: RecordRules
   readonly #logins: ServerLogins
@@ -80,6 +82,8 @@ export class Entry {
     this.#rules = rules
     this.#name = target.name
     this.#standing = new Standing(target)
+    this.#callHealth = target.self?.callHealth ?? new CallHealth(shared.clock)
+    this.#callHealth.subscribe(() => this.#onCallHealth())
     this.#startMs = shared.clock.monotonicMs()
     this.#logins = new ServerLogins({
       store: shared.logins,
@@ -123,6 +127,8 @@ export class Entry {
       this.#verdict.restart()
       // The new program must not become active with the tools of the old one.
       this.#isReady = false
+      this.#observer.forgetServer()
+      this.#callHealth.reset()
     }
     for (const warning of target.warnings) if (!before.warnings.includes(warning)) this.#emit('problem', warning)
     this.#checkPaths()
@@ -137,6 +143,7 @@ export class Entry {
       this.#obstacles = new Obstacles()
       this.#isReady = false
       this.#isStale = true
+      this.#callHealth.reset()
       this.#observer = this.#observe(this.#observer.stop(retired))
     }
     this.#publish()
@@ -175,13 +182,11 @@ export class Entry {
   /** A write ends with an announcement, so that a changed address is listed before its first heartbeat. */
   #publish(): void {
     if (!this.#isReady) return
+    const before = this.#obstacle
+    this.#obstacle = this.#obstacleNow()
     const verdictText: string = JSON.stringify(this.#verdictJson()) ?? this.#verdictText
-    const obstacle = this.#secretInReach
-      ? 'reads_secrets'
-      : this.#obstacles.of(this.#logins, this.#hasPrivateTools, this.#hasTools)
-    const hasNewVerdict = verdictText !== this.#verdictText || obstacle !== this.#obstacle
+    const hasNewVerdict = verdictText !== this.#verdictText || this.#obstacle !== before
     this.#verdictText = verdictText
-    this.#obstacle = obstacle
     if (this.#isStale || hasNewVerdict) {
       this.#isOnlyVerdict = !this.#isStale && (this.#isOnlyVerdict || !this.publisher.isWriting)
       this.publisher.write()
@@ -190,13 +195,33 @@ export class Entry {
     this.#isStale = false
   }
 
+  #obstacleNow(): CallObstacle | undefined {
+    if (this.#secretInReach) return 'reads_secrets'
+    const ofChecks = this.#obstacles.of(this.#logins, this.#hasPrivateTools, this.#hasTools)
+    // A server can take a login for its lists, and refuse it for calls.
+    const isRefused = this.#callHealth.fault?.cause === REFUSES_LOGIN
+    return ofChecks ?? (isRefused ? (hasLogin(this.#target) ? 'login_refused' : 'login_missing') : undefined)
+  }
+
+  #onCallHealth(): void {
+    if (this.#isStopped) return
+    const { fault } = this.#callHealth
+    this.#note('calls', fault && `it is failing, and gets callers only if no other instance is healthy: ${fault.cause}`)
+    // A check soon shows whether the server is gone, or whether another one has taken its place.
+    if (fault === NO_CONNECTION) this.#observer.readSoon()
+    this.#publish()
+  }
+
   #published(): Target {
     const [target, obstacle] = [this.#target, this.#obstacle]
     return obstacle && target.callable ? { ...target, callable: { ...target.callable, obstacle } } : target
   }
 
   #verdictJson(): ReturnType<Standing['verdictOf']> {
-    return this.#standing.verdictOf(this.#target, this.#isUp, this.#cause)
+    const ofCheck = this.#standing.verdictOf(this.#target, this.#isUp, this.#cause)
+    if (this.#isUp !== true || this.#standing.isStopped(this.#target)) return ofCheck
+    const { fault, verdict } = this.#callHealth
+    return (fault && verdict) ?? verdictOfObstacle(this.#obstacle, this.#hasTools) ?? verdict ?? ofCheck
   }
 
   #health(): JsonObject | undefined {
@@ -242,6 +267,10 @@ export class Entry {
     if (isUp !== (this.#isUp ?? true)) this.#emit(isUp ? 'up' : 'down', isUp ? undefined : this.#cause)
     this.#isUp = isUp
     this.#standing.onResult(this.#target, isUp)
+    const { check } = this.#target
+    // A server that comes back after a failure has restarted.
+    if (!isUp) this.#callHealth.reset()
+    else if (isAlive(result) && check !== 'none') this.#callHealth.onPassedCheck(check === undefined)
     // Neither a reading that follows nor a write that fails may delay a goodbye.
     if (!isUp) this.publisher.announce()
     // A new description is written at the end of the visit.
@@ -276,6 +305,7 @@ export class Entry {
       id,
       team,
       logins: this.#logins,
+      callHealth: this.#callHealth,
       taskKey: serviceKey.sign(taskKeyText(String(entity.service_id))),
       target: () => this.#target,
       description: () => this.#description,

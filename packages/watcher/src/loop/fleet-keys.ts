@@ -1,4 +1,5 @@
 /** The entries of a fleet. The registry is their only memory: a label finds them, and their keys are derived. */
+
 import { createHmac } from 'node:crypto'
 import type { EntityFields, SearchHit, Token } from '@rollcall/client'
 import { developerProof } from '@rollcall/identity'
@@ -15,6 +16,7 @@ import {
 } from '@rollcall/protocol'
 import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
 import { withOwners } from './description.ts'
+import { machineOf } from './machine.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'
 import { NAME_LABEL, type TeamAccess } from './teams.ts'
@@ -101,7 +103,7 @@ export class FleetKeys {
         const own = {
           ...(service !== undefined && { name: service, callable: null }),
           observed_by: this.name,
-          watcher_proof: watcherProofJson(this.ownRules.signer, signer.publicKey),
+          watcher_proof: { ...watcherProofJson(this.ownRules.signer, signer.publicKey), ...machineOf(target) },
           labels,
         }
         return { ...withOwners({ ...blank, ...fields }, target.fields, path), ...own }

@@ -1,7 +1,8 @@
 /** Visits one target again and again: checks it, and reads its description when that is due. It knows no registry. */
+
 import { backoffCeilingMs, type McpDialect, pause } from '@rollcall/client'
 import type { Api, ServerLogins } from '@rollcall/serving'
-import { dependsOnCaller, WatcherAccess } from '@rollcall/serving'
+import { askAgent, dependsOnCaller, WatcherAccess } from '@rollcall/serving'
 import { withoutSecrets } from '@rollcall/upstream'
 import { readWithLogin } from '../logins/reading.ts'
 import { ApiProbe } from '../probes/api-probe.ts'
@@ -11,6 +12,7 @@ import { type StdioOptions, StdioServer } from '../probes/stdio.ts'
 import { type CheckResult, type Detection, isAlive, type Probe, type ProbeListener } from '../probes/types.ts'
 import { UrlProbe } from '../probes/url-probe.ts'
 import type { Target } from '../target.ts'
+import { KnownServer } from './known-server.ts'
 import { ReadingTimes } from './reading-times.ts'
 import type { Shared } from './shared.ts'
 import type { Verdict } from './verdict.ts'
@@ -76,6 +78,7 @@ export class Observer {
   readonly #listener: ObserverListener
   readonly #times: ReadingTimes
   readonly #probe: Probe | undefined
+  readonly #known = new KnownServer()
   readonly #stop = new AbortController()
   /** Ends the checks and readings that are under way, and drops their results. */
   #requests = new AbortController()
@@ -145,9 +148,22 @@ export class Observer {
     this.#wake.abort()
   }
 
+  onGreeting(name: string): void {
+    if (this.#known.onGreeting(name)) this.readAgain()
+  }
+
+  get doubt(): Promise<string | undefined> | undefined {
+    return this.#known.doubt
+  }
+
+  forgetServer(): void {
+    this.#known.forget()
+  }
+
   /** Resolves when no session and no local server is left. @param calls may still use the local server. */
   stop(calls?: Promise<void>): Promise<void> {
     this.#calls ??= calls
+    this.#known.endDoubt()
     this.#stop.abort()
     this.#requests.abort()
     this.#wake.abort()
@@ -205,6 +221,9 @@ export class Observer {
       isSecretUrl,
       publishesPrivateTools,
       guessesPath: check === undefined,
+      askAgent:
+        check === undefined ? (agent, signal) => askAgent(agent, this.#target, this.#identity, signal) : undefined,
+      onName: (name) => this.onGreeting(name),
       // A stream would keep a person's session open, also after they have disconnected.
       streams:
         readsOnce || isUnread || target.callable?.login ? undefined : { ...listener, take: this.#shared.takeStream },
@@ -251,7 +270,11 @@ export class Observer {
     const { down, check: own, headers, internalHost } = this.#target
     const [probe, times] = [this.#probe, this.#times]
     this.#wasCostly = false
+    if (down !== undefined) this.#known.endDoubt()
     if (down !== undefined) return this.#judge(signal, ...knownDown(down))
+    // Another server would pass a check too, so only a reading shows that the right one is back.
+    if (probe !== undefined && this.#known.stranger !== undefined)
+      return this.#judge(signal, await this.#read(probe, signal))
     if (own === undefined && probe !== undefined) return this.#askEndpoint(probe, signal)
     const options = { headers, identity: this.#identity, internalHost, timeoutMs: this.#timeoutMs, signal }
     if (typeof own !== 'object') await this.#judge(signal, NOT_CHECKED)
@@ -329,7 +352,7 @@ export class Observer {
     const told = await this.#shared.readings(() =>
       dependsOnCaller(logins) ? readWithLogin(probe, logins, signal) : probe.read(signal),
     )
-    const found = withoutKeys(told, this.#target)
+    const found = this.#ifKnown(withoutKeys(told, this.#target))
     if (signal.aborted) {
       // The reading is still due when the target returns.
       this.#times.onChange()
@@ -343,6 +366,18 @@ export class Observer {
       this.#login = outcome === 'needs_login' ? { result: { outcome, cause }, isOnlyForTools: !!name } : undefined
     this.#listener.onReading(this.#times.onResult(found))
     return found
+  }
+
+  /** A command, a container and a document in a file are what their owner says, whatever they call themselves. */
+  #ifKnown(found: Detection): Detection {
+    const { command, place, openapi } = this.#target
+    if ((command ?? place) !== undefined || (openapi && 'file' in openapi.document)) return found
+    this.#known.onReading(found)
+    const { stranger } = this.#known
+    if (stranger === undefined || !isAlive(found)) return found
+    const down = knownDown(stranger)
+    this.#count(...down)
+    return down[0]
   }
 
   async #judge(signal: AbortSignal, ...found: Finding): Promise<void> {

@@ -1,11 +1,28 @@
 /** Notices that no call would pass to a server that counts as healthy. The record tells the nodes (R13). */
-import type { CallObstacle } from '@rollcall/protocol'
-import { type Agent, missingExtension, type ServerLogins } from '@rollcall/serving'
+import type { CallObstacle, Verdict } from '@rollcall/protocol'
+import { type Agent, missingExtension, REFUSES_LOGIN, type ServerLogins } from '@rollcall/serving'
 import { hasLogin } from '../loop/advice.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 
 /** One reading can fail during a restart of the server. */
 const FAILURES_MAX = 2
+
+/** These say that the server does not work, and not that the entry lacks something. */
+const CAUSES: Partial<Record<CallObstacle, string>> = {
+  login_refused: REFUSES_LOGIN,
+  login_missing: 'its server has begun to ask for a login, and its watcher has none',
+  no_answer: 'its server does not answer as an MCP server',
+  no_start: 'its server fails to start',
+}
+
+/**
+ * Nodes send such an instance no calls while there is another, so it is failing without them (H9).
+ * @param hasTools the server has worked before. One that has always wanted a login is merely not callable.
+ */
+export const verdictOfObstacle = (obstacle: CallObstacle | undefined, hasTools: boolean): Verdict | undefined => {
+  const cause = obstacle === undefined || (obstacle === 'login_missing' && !hasTools) ? undefined : CAUSES[obstacle]
+  return cause === undefined ? undefined : { state: 'failing', cause }
+}
 
 export class Obstacles {
   #needsLogin = false

@@ -9,7 +9,7 @@ import { dialable, fittingTools, type Identity, publishable, wholeBytes } from '
 import { EXCESS, FILE_LIMITS, FILE_MIB_MAX } from '../sources/file-limits.ts'
 import type { OpenApi } from '../target.ts'
 import { checkHttp } from './check.ts'
-import { ANSWERS, failed, probe, resultOfStatus, shown } from './requests.ts'
+import { ANSWERS, failed, type ProbeRequest, probe, resultOfStatus, shown } from './requests.ts'
 import { type CheckResult, type Detection, isAlive, type Probe, type ProbeOptions } from './types.ts'
 
 export interface ApiProbeOptions extends Omit<ProbeOptions, 'signal'> {
@@ -32,6 +32,8 @@ export class ApiProbe implements Probe {
   /** Parsing a large document takes seconds, so the same bytes are parsed once. */
   #parsed: { readonly digest: string; readonly detection: Detection } | undefined
   #hasFailed = false
+  /** Its base URL has answered with something else than 404. */
+  #hadPage = false
   #fileVersion: string | undefined
 
   constructor(url: string, openapi: OpenApi, options: ApiProbeOptions) {
@@ -65,11 +67,27 @@ export class ApiProbe implements Probe {
 
   async close(): Promise<void> {}
 
-  /** Most APIs have no page at their base URL, and answer 404 or 401 there. A proxy whose API is gone answers 502 or more. */
+  /**
+   * Most APIs have no page at their base URL, and answer 404 or 401 there. A proxy whose API is gone answers 502 or more, or 404 to
+   * everything. As for a plain server, a 404 therefore passes only until something that had an answer gets it too.
+   */
   async #health(signal: AbortSignal): Promise<CheckResult> {
     if (this.#options.hasOwnCheck) return ANSWERS
-    const result = await probe(this.#url, { ...this.#options, signal, follows: 'nothing' }, checkHttp)
-    return result.status !== undefined && result.status < 500 ? ANSWERS : result
+    const options = { ...this.#options, signal, follows: 'nothing' } as const
+    const result = await probe(this.#url, options, checkHttp)
+    const { status = isAlive(result) ? 200 : 500 } = result
+    if (status >= 500) return result
+    this.#hadPage ||= status !== 404
+    if (status !== 404) return ANSWERS
+    const { document } = this.#openapi
+    // A document that is still served shows that the API has only lost a page.
+    const isAsked = 'url' in document && this.#isOwn(document.url) && this.#api !== undefined
+    const isLost = isAsked ? (await probe(document.url, options, checkDocument)).status === 404 : this.#hadPage
+    return isLost ? result : ANSWERS
+  }
+
+  #isOwn(url: string): boolean {
+    return new URL(dialable(url)).origin === new URL(dialable(this.#url)).origin
   }
 
   async #versionOfFile(): Promise<string | undefined> {
@@ -83,7 +101,7 @@ export class ApiProbe implements Probe {
     signal: AbortSignal,
     identity: Identity | undefined,
   ): Promise<Uint8Array | Detection> {
-    const isOwn = new URL(dialable(url)).origin === new URL(dialable(this.#url)).origin
+    const isOwn = this.#isOwn(url)
     const options: ProbeOptions = {
       ...this.#options,
       signal,
@@ -116,6 +134,12 @@ export class ApiProbe implements Probe {
     this.#parsed = { digest, detection }
     return detection
   }
+}
+
+/** A document can have megabytes, so it is fetched only if the server does not answer HEAD. */
+const checkDocument = async (request: ProbeRequest): Promise<CheckResult> => {
+  const { status } = await request.fetch(request.url, { method: 'HEAD', signal: request.signal })
+  return status === 404 ? checkHttp(request) : ANSWERS
 }
 
 const described = ({ name, description, version, tools }: Api, notes: readonly string[]): Detection => ({

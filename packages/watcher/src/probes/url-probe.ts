@@ -1,10 +1,11 @@
 /** Finds out what answers at a URL and what it says about itself, and from then on checks it in the cheapest way. */
 import { asksForLogin, McpCheck, type McpOpening, openMcp } from '@rollcall/client'
+import type { Agent } from '@rollcall/serving/types'
 import { below, publishable } from '@rollcall/upstream'
 import { describeCard, findCard, looksLikeCard } from './card.ts'
 import { check, checkHttp, resultOfOther } from './check.ts'
 import { McpReader } from './mcp-reader.ts'
-import { ANSWERS, type ProbeRequest, probe } from './requests.ts'
+import { ANSWERS, failed, type ProbeRequest, probe } from './requests.ts'
 import {
   type CheckResult,
   type CheckTarget,
@@ -21,6 +22,10 @@ export interface UrlProbeOptions extends Omit<DetectOptions, 'signal'> {
   readonly guessesPath?: boolean | undefined
   /** Lets the connection of a reading stay open for reports of changes. */
   readonly streams?: Streams | undefined
+  /** Asks an agent something harmless. Returns the status of an answer that is not an agent's. @throws Error */
+  readonly askAgent?: ((agent: Agent, signal: AbortSignal) => Promise<number | undefined>) | undefined
+  /** Learns the name in each card that a check reads. */
+  readonly onName?: ((name: string) => void) | undefined
 }
 
 const UNKNOWN_METHOD = -32601
@@ -36,6 +41,7 @@ export class UrlProbe implements Probe {
   /** Tried first, so that a reading sends no request that the server is known to refuse. */
   #dialect: McpOpening['dialect']
   readonly #reader: McpReader
+  #agent: Agent | undefined
   #hadAnswer = false
   /** How the server answered a check right after a reading in which it had accepted the login. Some refuse anything outside a session. */
   #statusOutside: number | undefined
@@ -75,7 +81,8 @@ export class UrlProbe implements Probe {
 
   async check(signal?: AbortSignal): Promise<CheckResult> {
     const [how, options] = [this.#check, { ...this.#options, signal }]
-    if (!(how instanceof McpCheck)) return check(how, options)
+    if (!(how instanceof McpCheck))
+      return how.kind === 'a2a' ? probe(how.url, options, (request) => this.#checkAgent(request)) : check(how, options)
     return probe(this.#endpoint, options, async (request) => {
       const { isAlive, status } = await how.run(request)
       return isAlive && (!asksForLogin(status) || status === this.#statusOutside)
@@ -104,7 +111,7 @@ export class UrlProbe implements Probe {
     if (kind !== 'http') {
       const { result, found } = await findCard(request, wanted === 'a2a' ? () => true : looksLikeCard)
       if (found !== undefined || wanted === 'a2a') this.#check = { kind: 'a2a', url: found?.url ?? url }
-      if (found !== undefined) return describeCard(found.card)
+      if (found !== undefined) return this.#readAgent(request, describeCard(found.card))
       if (wanted === 'a2a') return result
     }
     if (asMcp?.outcome === 'needs_login' && opening?.namesMetadata)
@@ -120,6 +127,24 @@ export class UrlProbe implements Probe {
     if (again?.dialect !== undefined) return this.#readMcp(request, again, known)
     if (isAlive(asHttp)) this.#check = { kind: 'http', url }
     return asHttp.outcome === 'answers' ? { ...asHttp, kind: 'http' } : asHttp
+  }
+
+  /** An agent that has only its card left is still described, so that it is listed as failed under its own name. */
+  async #readAgent(request: ProbeRequest, described: Detection): Promise<Detection> {
+    this.#agent = described.agent
+    return { ...described, ...(await this.#askAgent(request)) }
+  }
+
+  async #checkAgent(request: ProbeRequest): Promise<CheckResult> {
+    const { result, found } = await findCard(request, () => true)
+    if (typeof found?.card.name === 'string') this.#options.onName?.(found.card.name)
+    return found === undefined ? result : this.#askAgent(request)
+  }
+
+  async #askAgent({ signal }: ProbeRequest): Promise<CheckResult> {
+    const status = this.#agent && (await this.#options.askAgent?.(this.#agent, signal))
+    if (status === undefined) return ANSWERS
+    return failed('unreachable', this.#url, `serves its card, but answered ${status} where it takes messages`)
   }
 
   /** Reads in the session of the greeting. */

@@ -102,7 +102,7 @@ export class Wrapper {
     }
     const whole = (target: Target): Target => ({
       ...target,
-      self: { ...self, listener: own },
+      self: { ...self, listener: own, callHealth: tunnel?.health },
       // The address changes when the tunnel moves to another relay.
       get fields() {
         return { ...target.fields, ...tunnel?.fields }

@@ -46,6 +46,7 @@ export const requestHeaders = (request: IncomingMessage, passage: Passage): Outg
   headers[':path'] = passage.path
   headers[HEADER.agent] = destination.id
   headers[HEADER.caller] = principal.subject.replace(/[^ -~]+/g, percentEncoded)
+  if (destination.party !== undefined) headers[HEADER.party] = destination.party.replace(/[^ -~]+/g, percentEncoded)
   if (principal.teams.length > 0) headers[HEADER.teams] = principal.teams.join(',')
   if (allows(principal, 'call')) headers[HEADER.scope] = 'call'
   if (passage.isUpgrade) Object.assign(headers, { [HEADER.upgrade]: 'websocket', 'content-length': undefined })

@@ -7,11 +7,15 @@ export const logging =
   (recorder: CallRecorder, locate: Locate): Locate =>
   async (question) => {
     const located = await locate(question)
-    if (located.called === undefined || question.entered === undefined) return located
+    if (located.called === undefined || question.entered === undefined) return { ...located, endLine: undefined }
     const { address, requestId, method } = question.entered
     const asker = { caller: question.principal, address, requestId, trace: undefined }
     const { end } = recorder.log(asker, { service: located.called, name: `relay/${method}` })
-    if (located.ok) return { ...located, endLine: end }
+    const endLine = (outcome: string): void => {
+      located.endLine?.(outcome)
+      end(outcome)
+    }
+    if (located.ok) return { ...located, endLine }
     end(located.code, { ...located, details: { rule: located.refusal } })
     return located
   }

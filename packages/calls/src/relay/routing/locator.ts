@@ -1,6 +1,7 @@
 /** Chooses the entity that a call goes to, among those that allow the caller (R2, R7). Needs a full node. */
+
 import { decide, decisionAmong, NOT_EXPOSED, notRelayed, policyAt, RELAY, unlessRebound } from '@rollcall/access'
-import { type EntityView, isRouted, type Principal, type Registry, routable } from '@rollcall/core'
+import { type EntityView, isRouted, type Principal, type Registry } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import type { DeveloperId, RuleScope } from '@rollcall/protocol'
 import {
@@ -12,9 +13,11 @@ import {
   parseServiceId,
   type Result,
 } from '@rollcall/protocol'
+import { partyOf } from '../../health/party.ts'
 import type { RelayInit } from '../../host.ts'
 import type { Target } from '../callers/target.ts'
 import type { Directory } from './directory.ts'
+import type { InstanceChoice } from './instance-choice.ts'
 
 export interface Question {
   readonly target: Target
@@ -43,6 +46,8 @@ export interface Destination {
   readonly lastBeatMs: number | undefined
   /** Whose rules apply. Absent in the answer of a node of 0.5.0. */
   readonly scope?: RuleScope | undefined
+  /** Who counts as one caller for the health of the instance (H9). */
+  readonly party?: string | undefined
 }
 
 /** `called` and `refusal` are for the log. They are absent if the address names nothing that is exposed. */
@@ -50,7 +55,7 @@ export type Located = Result<Destination> & {
   readonly called?: { readonly name: string; readonly developerId: DeveloperId | undefined }
   readonly refusal?: string
   /** Present if the request has an open line in the log of calls. Must be called once. */
-  readonly endLine?: (outcome: string) => void
+  readonly endLine?: ((outcome: string) => void) | undefined
 }
 
 export type Locate = (question: Question) => Promise<Located>
@@ -68,7 +73,7 @@ interface Named {
 }
 
 export const locator =
-  ({ registry, random }: RelayInit, directory: Directory): Locate =>
+  ({ registry }: RelayInit, directory: Directory, choice: InstanceChoice): Locate =>
   async ({ target, principal, mayRead, pinned }) => {
     const readiness = registry.cluster.readiness('reads')
     if (!readiness.ready) return fail('node_not_ready', 'the node is not ready; the request was not sent')
@@ -101,17 +106,21 @@ export const locator =
       // MCP clients start a new session after a 404.
       if (chosen === undefined || (!isRouted(chosen) && !connected.includes(chosen)))
         return { ...fail('not_found', 'the instance that held this MCP session is gone; start a new session'), called }
-    } else if (isOfService) {
-      const healthy = routable(connected)
-      chosen = healthy[Math.floor(random.next() * healthy.length)]
-    }
+      if (choice.isWorthLeaving(principal, chosen, connected))
+        return {
+          ...fail('not_found', 'requests fail at the instance of this MCP session; start a new session'),
+          called,
+        }
+    } else if (isOfService) chosen = choice.choose(principal, connected)
     const id = chosen?.id ?? named.id
     const lastBeatMs = chosen === undefined ? newestBeatOf(allowed) : chosen.lastBeatMs
     const scope = chosen && policyAt(registry, chosen).scope
+    const party = chosen && partyOf(registry, principal, chosen)
     return {
       ok: true,
-      value: { id, name, isOfService, node: chosen && directory.nodeOf(id), lastBeatMs, scope },
+      value: { id, name, isOfService, node: chosen && directory.nodeOf(id), lastBeatMs, scope, party },
       called,
+      endLine: chosen && ((outcome) => choice.onEnd(principal, chosen, outcome)),
     }
   }
 

@@ -61,6 +61,9 @@ timers.setTimeout = (delayMs, value, { signal } = {}) =>
   })
 syncBuiltinESMExports()
 
+/** Resolves when this much time has passed on the manual clock, which costs no real time. */
+export const pass = (ms) => timers.setTimeout(ms)
+
 /** Lets time pass until the returned function is called. */
 export const runClock = () => {
   // An earlier file has let time pass, but HTTP's `Date` header shows the real time.

@@ -60,6 +60,8 @@ export interface EntityView {
   readonly inactiveReason?: Signs['inactiveReason']
   /** Absent for an entity of a linked registry; `healthIn` reads both. */
   readonly state?: Health
+  /** Its calls fail, here or at the watchers of its instance that pass calls on (H9). */
+  readonly isFailing?: boolean
   /** It is active only by the last word of a watcher that is gone, and another watcher knows that it is not up (H2). */
   readonly isOverruled?: boolean
   /** Present if several watchers observe its instance. Returns their entities, first the one whose verdict counts (H2). */

@@ -21,7 +21,7 @@ export const HISTORY_MS: number = 30 * 86_400_000
  */
 export type Condition =
   | { readonly state: 'healthy' | 'suspect'; readonly reason?: undefined }
-  | { readonly state: 'failed'; readonly reason: 'crashed' | 'check_failed' | 'exited' | 'expired' }
+  | { readonly state: 'failed'; readonly reason: 'crashed' | 'check_failed' | 'calls_failed' | 'exited' | 'expired' }
   | { readonly state: 'stopped'; readonly reason?: 'revoked' }
   /** `node_away`: this node was down or not ready. `cut_off`: it did not hear the node of the entity. */
   | { readonly state: 'unknown'; readonly reason: 'no_record' | 'node_away' | 'cut_off' | 'not_registered' }

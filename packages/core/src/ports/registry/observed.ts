@@ -10,11 +10,12 @@ export const addressOf = ({ profile }: EntityRecord): string => {
 
 /**
  * Returns a key that is equal for the entities of one instance: they have one service, and watchers observe them at one URL.
- * Undefined for an entity that reports on itself, and for a server over stdio.
+ * A URL on loopback also needs the same machine. Undefined for an entity that reports on itself, and for a server over stdio.
  */
 export const instanceKeyOf = (record: EntityRecord | undefined): string | undefined => {
   if (record?.profile.observedBy === undefined || record.profile.transport === 'stdio') return undefined
   // A container that was first seen stopped has no address.
   const place = addressOf(record) || record.profile.labels?.[ID_LABEL]
-  return JSON.stringify([record.developerId, record.service?.id ?? foldText(record.name), place])
+  const { machine } = record.profile.watcherProof ?? {}
+  return JSON.stringify([record.developerId, record.service?.id ?? foldText(record.name), place, machine])
 }
