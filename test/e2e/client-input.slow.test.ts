@@ -196,3 +196,17 @@ for name in ${JSON.stringify(Object.keys(files))}:
     assert.match(printed, new RegExp(`^${id}\n${id}\n.*line \\d, column \\d+.*\n.*larger than 1048576 bytes\n$`))
   })
 })
+
+test('L2: heartbeats in Python follow a clock that was two hours ahead as soon as it is corrected', {
+  skip: withoutPython,
+}, async () => {
+  const printed = await runPython(`
+from types import SimpleNamespace
+from unittest.mock import patch
+from rollcall.heartbeats import Heartbeats
+beats = SimpleNamespace(_latest_ms=0)
+for now_ms in (100_000, 7_300_000, 160_000, 159_000):
+    with patch("time.time_ns", return_value=now_ms * 1_000_000):
+        print(Heartbeats._next_ms(beats), end=" ")`)
+  assert.equal(printed.trim(), '100000 7300000 160000 160001')
+})

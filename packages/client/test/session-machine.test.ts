@@ -52,6 +52,18 @@ describe('a working session', () => {
     assert.ok(times.every((time, at) => at === 0 || Number(time) > Number(times[at - 1])))
   })
 
+  test('L2: timestamps follow a clock that was two hours ahead as soon as it is corrected', () => {
+    const rig = new Rig(['http://a']).connected()
+    const timeOfNext = (stepMs: number): number => {
+      rig.wallOffsetMs += stepMs
+      const [beat] = sentIn(rig.pass(30_000))
+      rig.ackAll()
+      return Number(beat?.timestamp_ms)
+    }
+    const [before, , after] = [0, 7_200_000, -7_200_000].map(timeOfNext)
+    assert.ok(Math.abs(after - before - 60_000) < 10_000, `${after - before} ms later`)
+  })
+
   test('an unknown entity is announced again in each round, and sends heartbeats once accepted', () => {
     const rig = new Rig(['http://a'], [entity(1), entity(2)])
     const unknown = { type: 'error', entity_id: entity(2).id, error: 'entity_not_found', message: 'not here' }

@@ -33,6 +33,8 @@ ANSWER_SECONDS = 5.0
 GOODBYE_SECONDS = 2.0
 #: An accepted session that lasted this long resets the pause before the next attempt.
 STABLE_SECONDS = 10.0
+#: Nodes reject a heartbeat that is further ahead. A time beyond that came from a wrong clock, and is forgotten.
+AHEAD_MS_MAX = 60_000
 
 #: Errors that end heartbeats without a record, with the close codes of docs/errors.md.
 FINAL = {
@@ -302,7 +304,9 @@ class Heartbeats:
 
     def _next_ms(self) -> int:
         """Returns the current time, but a later one at each call. Nodes ignore a heartbeat that is not newer."""
-        self._latest_ms = max(time.time_ns() // 1_000_000, self._latest_ms + 1)
+        now_ms = time.time_ns() // 1_000_000
+        was_wrong = self._latest_ms - now_ms > AHEAD_MS_MAX
+        self._latest_ms = now_ms if was_wrong else max(now_ms, self._latest_ms + 1)
         return self._latest_ms
 
 
