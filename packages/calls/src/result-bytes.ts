@@ -1,5 +1,8 @@
 /** Puts a result into an answer without parsing it, which would cost time and round its large numbers. */
-import { itemsIn, type JsonObject, membersIn, objectText, textAt } from '@rollcall/protocol'
+import { Readable } from 'node:stream'
+import { jsonAnswer } from '@rollcall/http'
+import type { Call } from '@rollcall/module'
+import { itemsIn, type JsonObject, membersIn, objectText, type Result, textAt } from '@rollcall/protocol'
 import type { ToolResult } from './tools.ts'
 
 /** The parts of a text, which are not joined so that a large one need not be copied. */
@@ -7,6 +10,21 @@ export type Pieces = readonly (string | Buffer)[]
 
 export const joined = (pieces: Pieces): Buffer =>
   Buffer.concat(pieces.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece)))
+
+export const SLICE_BYTES: number = 64 * 1024
+
+/** A node closes a connection that makes no progress, and sees none during one write. So a large result leaves in many. */
+export function* slicesOf(piece: string | Buffer): Generator<string | Buffer> {
+  if (piece.length <= SLICE_BYTES) return yield piece
+  const bytes = typeof piece === 'string' ? Buffer.from(piece) : piece
+  for (let at = 0; at < bytes.length; at += SLICE_BYTES) yield bytes.subarray(at, at + SLICE_BYTES)
+}
+
+/** Answers with JSON that may have a large result. */
+export const resultAnswer = (reply: Call['reply'], body: string | Buffer): Result<string | Buffer | Readable> =>
+  body.length <= SLICE_BYTES
+    ? jsonAnswer(reply, body)
+    : jsonAnswer(reply.header('content-length', Buffer.byteLength(body)), Readable.from(slicesOf(body)))
 
 /** Returns a result with further members, also in its `_meta`. They win over those of the server. */
 export const resultPieces = (result: ToolResult, members: JsonObject = {}, moreMeta: JsonObject = {}): Pieces => {

@@ -92,6 +92,8 @@ export interface Caller extends Viewer {
   readonly address: string
   readonly requestId: string
   readonly signal: AbortSignal
+  /** A large result takes memory until this has closed. */
+  readonly response?: { readonly closed: boolean; once(event: 'close', listener: () => void): unknown } | undefined
   readonly trace: Trace | undefined
   /** That of its line in the log. */
   readonly callId?: string | undefined

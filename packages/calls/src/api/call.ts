@@ -1,7 +1,7 @@
 /** `POST /v1/calls`: calls a tool. */
 
 import { AnyObject } from '@rollcall/answers'
-import { bodyText, type Field, field, inBody, invalidField, jsonAnswer, withWarnings } from '@rollcall/http'
+import { bodyText, type Field, field, inBody, invalidField, withWarnings } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   asOneLine,
@@ -14,7 +14,7 @@ import {
   type WrittenObject,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { joined, resultPieces } from '../result-bytes.ts'
+import { joined, resultAnswer, resultPieces } from '../result-bytes.ts'
 import type { ToolCall, ToolResult, Tools } from '../tools.ts'
 import { leaving, lineAnswer } from './line-answer.ts'
 import { readerOf, TOOL_ID } from './tools.ts'
@@ -31,7 +31,7 @@ export const writtenArguments = (request: Call['request'], value: JsonObject): W
 })
 
 export const toolCallOf = (
-  { context, request }: Pick<Call, 'context' | 'request'>,
+  { context, request, reply }: Pick<Call, 'context' | 'request' | 'reply'>,
   id: string,
   values: WrittenObject,
   signal: AbortSignal,
@@ -43,6 +43,7 @@ export const toolCallOf = (
   address: request.callerAddress,
   requestId: request.id,
   signal,
+  response: reply.raw,
   trace: traceIn(request.headers),
 })
 
@@ -107,6 +108,6 @@ export const callRoute = (tools: Tools): Route =>
       const result = await tools.call(toolCallOf(asked, body.id, values, leaving(reply)))
       if (!result.ok) return result
       const notes = withWarnings(reply, result.value.notes) as JsonObject
-      return jsonAnswer(reply, answerOf({ ...result.value, notes }))
+      return resultAnswer(reply, answerOf({ ...result.value, notes }))
     },
   })

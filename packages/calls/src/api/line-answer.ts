@@ -4,6 +4,7 @@ import { PassThrough } from 'node:stream'
 import { jsonAnswer } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { CALL_BROKE, CALL_LIMITS, failureLine, type Result } from '@rollcall/protocol'
+import { slicesOf } from '../result-bytes.ts'
 
 export const LINES = 'application/x-ndjson'
 
@@ -47,7 +48,8 @@ export const lineAnswer = (
     })
     .then((last) => {
       stopKeepAlive()
-      stream.end(last)
+      for (const slice of slicesOf(last)) stream.write(slice)
+      stream.end()
     })
   return jsonAnswer(reply.header('x-accel-buffering', 'no'), stream, LINES)
 }

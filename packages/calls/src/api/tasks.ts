@@ -1,7 +1,7 @@
 /** The routes with which a program holds a task (R14b). Each step is a call of a tool, so the same rules apply. */
 import { scopeRefusal } from '@rollcall/access'
 import { AnyObject, Ran } from '@rollcall/answers'
-import { type Field, field, inBody, inQuery, invalidField, jsonAnswer } from '@rollcall/http'
+import { type Field, field, inBody, inQuery, invalidField } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
   CALL_LIMITS,
@@ -22,6 +22,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { argumentsOf } from '../begun-tasks.ts'
+import { resultAnswer } from '../result-bytes.ts'
 import { ID_CHARS_MAX } from '../tool-id.ts'
 import type { ToolCall, ToolResult, Tools } from '../tools.ts'
 import { ARGUMENTS, answerOf, toolCallOf, writtenArguments } from './call.ts'
@@ -156,7 +157,7 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
         return line.ok ? line.value : failureLine(line)
       })
     const line = await step({ ...toolCallOf(asked, id, values, leaving(asked.reply)), task })
-    return line.ok ? jsonAnswer(asked.reply, line.value) : line
+    return line.ok ? resultAnswer(asked.reply, line.value) : line
   }
   return [
     route({

@@ -1,7 +1,10 @@
 /** Writes the answer of a server to the client at the own address of its service. */
 import type { ServerResponse } from 'node:http'
+import { Readable } from 'node:stream'
+import { HTTP_TUNING } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { type AnswerHead, isEventStream } from '@rollcall/protocol'
+import { SLICE_BYTES, slicesOf } from '../result-bytes.ts'
 import type { NodeFrame } from '../sending/frames.ts'
 
 /** 401, 403 and 407 would be about the caller's login at this node, and 502 and above about the node itself. */
@@ -37,7 +40,7 @@ export class ClientAnswer {
     if (this.#state !== 'streaming') return undefined
     if (outcome !== undefined) {
       this.#state = 'over'
-      return void raw.end(body)
+      return body !== undefined && body.length > SLICE_BYTES ? this.#endInSlices(body) : void raw.end(body)
     }
     if (head !== undefined && body === undefined) return undefined
     // The watcher's empty line becomes a comment, which keeps proxies from closing the stream.
@@ -56,6 +59,13 @@ export class ClientAnswer {
     if (this.#state !== 'streaming') return
     this.#state = 'over'
     this.#raw.end(error && `event: message\ndata: ${error}\n\n`)
+  }
+
+  /** The node does not watch an answer that is written here, so a client that stops reading needs a timeout. */
+  #endInSlices(body: Buffer): undefined {
+    const raw = this.#raw
+    raw.setTimeout(HTTP_TUNING.unreadTimeoutMs, () => raw.destroy())
+    Readable.from(slicesOf(body)).pipe(raw)
   }
 
   #begin(head: AnswerHead, isOpen: boolean): void {

@@ -229,6 +229,7 @@ const answer = async (call: RouteCall, mcp: Mcp, tools: Tools, watches: Watches)
       window,
       isModel: true,
       signal,
+      response: reply.raw,
     }),
   )
 }

@@ -101,7 +101,7 @@ const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): P
   const window = request.headers[WINDOW_HEADER]?.toString().slice(0, WINDOW_CHARS_MAX)
   const session = { kind: 'client', id: request.headers['mcp-session-id']?.toString(), window } as const
   const sent = await calls.send(
-    { session, verb, headers, message, onFrame: (one) => client.write(one), ...asker },
+    { session, verb, headers, message, onFrame: (one) => client.write(one), response: reply.raw, ...asker },
     service,
   )
   const result =

@@ -3,14 +3,12 @@ import { PassThrough } from 'node:stream'
 import { jsonAnswer } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { CALL_LIMITS, isStateless, type McpMessage, objectAt, type Result, RPC_CODE } from '@rollcall/protocol'
-import { joined } from '../result-bytes.ts'
+import { joined, resultAnswer, SLICE_BYTES, slicesOf } from '../result-bytes.ts'
 import type { Caller } from '../tools.ts'
 import type { McpResponse } from './server.ts'
 
 const EVENTS = 'text/event-stream'
 const EVENT_START = 'event: message\ndata: '
-/** A longer event is sent as a stream, because the node would count all of it as unread by its client. */
-const WHOLE_BYTES_MAX = 64 * 1024
 /** Notifications of progress for one call. The node keeps those that a client does not read. */
 const NOTICES_MAX = 10_000
 
@@ -28,7 +26,7 @@ export const writeAnswer = (
         stream = new PassThrough()
         resolve(jsonAnswer(reply.header('x-accel-buffering', 'no'), stream, EVENTS))
       }
-      stream.write(piece)
+      for (const slice of slicesOf(piece)) stream.write(slice)
     }
     const onProgress: Caller['onProgress'] = (progress) => {
       const notice = { method: 'notifications/progress', params: { ...progress, progressToken }, jsonrpc: '2.0' }
@@ -42,8 +40,8 @@ export const writeAnswer = (
     const finish = ({ pieces, error }: McpResponse): void => {
       const event = [EVENT_START, ...pieces, '\n\n']
       if (stream === undefined && isStateless(message))
-        return resolve(jsonAnswer(reply.code(error?.code === RPC_CODE.methodNotFound ? 404 : 200), joined(pieces)))
-      if (stream === undefined && pieces.every((piece) => piece.length <= WHOLE_BYTES_MAX))
+        return resolve(resultAnswer(reply.code(error?.code === RPC_CODE.methodNotFound ? 404 : 200), joined(pieces)))
+      if (stream === undefined && pieces.every((piece) => piece.length <= SLICE_BYTES))
         return resolve(jsonAnswer(reply, event.join(''), EVENTS))
       event.forEach(write)
       stream?.end()

@@ -1,6 +1,5 @@
 /** Reads the answer of a watcher. The node parses the line of each frame, and leaves the body as it is. */
 
-import { partOfHeap } from '@rollcall/http'
 import {
   type Attempt,
   asOneLine,
@@ -22,6 +21,9 @@ import {
   TASK_KEY,
   textsIn,
 } from '@rollcall/protocol'
+import { SLICE_BYTES } from '../result-bytes.ts'
+import type { Caller } from '../tools.ts'
+import { ResultRoom } from './result-room.ts'
 
 export type NodeFrame = Frame<Buffer>
 /** Returns a promise while the caller does not read. */
@@ -29,8 +31,6 @@ export type OnFrame = (frame: NodeFrame) => Promise<void> | undefined
 
 /** The watcher limits the characters of a message, each of which can take three bytes. */
 const PART_BYTES_MAX = 3 * CALL_LIMITS.resultBytesMax + 64 * 1024
-/** Of all frames that are arriving. */
-const HELD_BYTES_MAX = partOfHeap(1 / 4, 256 * 1024 * 1024)
 const HOLDER_CHARS_MAX = 64
 const LINE_FEED = 10
 
@@ -63,12 +63,17 @@ const frameIn = (value: JsonObject, body: Buffer | undefined): NodeFrame => {
 }
 
 export class FrameReader {
-  #heldBytes = 0
+  readonly #room = new ResultRoom()
 
   /** Reads an answer to its end. Never rejects. */
-  async read(chunks: AsyncIterable<Buffer>, onFrame: OnFrame): Promise<Attempt<CallOutcome>> {
+  async read(
+    chunks: AsyncIterable<Buffer>,
+    onFrame: OnFrame,
+    { caller, signal, response }: Caller,
+  ): Promise<Attempt<CallOutcome>> {
     const splitter = new FrameSplitter()
-    let [end, held]: [Attempt<CallOutcome> | undefined, number] = [undefined, 0]
+    let end: Attempt<CallOutcome> | undefined
+    let giveBack: (() => void) | undefined
     try {
       for await (const chunk of chunks) {
         for (const [line, body] of splitter.push(chunk)) {
@@ -76,42 +81,52 @@ export class FrameReader {
           if (end !== undefined) break
           const frame = frameIn(line, body)
           end = frame.outcome && ok(frame.outcome)
+          // A stream may go unread for days, so only the last frame keeps its room until it is sent.
+          if (end === undefined) {
+            giveBack?.()
+            giveBack = undefined
+          }
           await onFrame(frame)
         }
-        this.#heldBytes += splitter.heldBytes - held
-        held = splitter.heldBytes
-        if (held > PART_BYTES_MAX) return RESULT_TOO_LARGE
-        // Small results still pass, so that large ones break only each other.
-        if (this.#heldBytes > HELD_BYTES_MAX && held > chunk.length) break
+        const bytes = splitter.expectedBytes
+        if (bytes > PART_BYTES_MAX) return RESULT_TOO_LARGE
+        if (bytes > SLICE_BYTES) giveBack ??= await this.#room.take(caller.subject, bytes, signal)
       }
       return end ?? CALL_BROKE
     } catch {
       return end ?? CALL_BROKE
     } finally {
-      this.#heldBytes -= held
+      if (giveBack !== undefined && end?.ok && response?.closed === false) response.once('close', giveBack)
+      else giveBack?.()
     }
   }
 }
 
 class FrameSplitter {
-  heldBytes = 0
+  #heldBytes = 0
   #held: Buffer[] = []
   /** Present while its body is arriving. */
-  #line: JsonObject | undefined;
+  #line: JsonObject | undefined
+
+  /** Of the frame that is arriving. The length of a line is not known before its end. */
+  get expectedBytes(): number {
+    if (this.#line !== undefined) return Number(this.#line.length)
+    return this.#heldBytes > SLICE_BYTES ? Math.max(this.#heldBytes, CALL_LIMITS.resultBytesMax) : this.#heldBytes
+  }
 
   /** Yields the frames that this chunk completes. */
   *push(chunk: Buffer): Generator<Parameters<typeof frameIn>> {
     for (let rest = chunk; rest.length > 0;) {
       const before = this.#line
-      const wanted = before ? Number(before.length) - this.heldBytes : rest.indexOf(LINE_FEED) + 1 || Infinity
+      const wanted = before ? Number(before.length) - this.#heldBytes : rest.indexOf(LINE_FEED) + 1 || Infinity
       this.#held.push(rest.subarray(0, wanted))
-      this.heldBytes += rest.length
+      this.#heldBytes += rest.length
       if (wanted > rest.length) return
       const part = Buffer.concat(this.#held.splice(0))
       const line = before ?? lineOf(part.toString().trimEnd())
       const hasBody = Number.isInteger(line.length) && Number(line.length) > 0
       rest = rest.subarray(wanted)
-      this.heldBytes = 0
+      this.#heldBytes = 0
       this.#line = hasBody && !before ? line : undefined
       if (this.#line === undefined) yield [line, before && part]
     }

@@ -31,7 +31,7 @@ import { cachedFingerprint, toolsOf } from '../tool-id.ts'
 import type { McpCall } from '../tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
 import type { Dispatch, Dispatcher } from './dispatch.ts'
-import { FrameReader } from './frames.ts'
+import { FrameReader, type OnFrame } from './frames.ts'
 import { Guards, guardsOf } from './guards.ts'
 import { toOneInstance } from './one-instance.ts'
 import { isAgent, type Pin, pinnedChoices, pinOfTask, unlessGone } from './pinned.ts'
@@ -164,13 +164,14 @@ export class CallSender {
     const answer = await this.#dispatcher.ask(entity, request)
     if (!answer.ok) return answer
     let hasBegun = false
-    const result = await this.#frames.read(answer.value, (frame) => {
+    const onFrame: OnFrame = (frame) => {
       const { head, task } = frame
       hasBegun ||= (head ?? task) !== undefined
       if (task !== undefined) return void (envelope.tasksLast && call.onTask?.(task))
       if (!head?.session) return call.onFrame(frame)
       return call.onFrame({ ...frame, head: { ...head, session: `${entity.id.slice(-32)}.${head.session}` } })
-    })
+    }
+    const result = await this.#frames.read(answer.value, onFrame, call)
     // An answer that has begun cannot be replaced by that of another instance.
     return !result.ok && hasBegun ? withoutRetry(result) : result
   }

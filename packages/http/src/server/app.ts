@@ -16,6 +16,7 @@ import { setCommonHeaders } from './cors.ts'
 import { failureOf, sendFailure } from './errors.ts'
 import { httpsFactory } from './https-server.ts'
 import { handleUnknownRoutes } from './not-found.ts'
+import { spareFiles } from './open-files.ts'
 import { callerKeyOf, receive } from './receive.ts'
 import type { Transport } from './transport.ts'
 import { isWebSocketHandshake } from './upgrades.ts'
@@ -57,6 +58,7 @@ export const makeApp = (context: Transport): FastifyInstance => {
     },
   })
   app.server.maxConnections = settings.connectionsMax
+  spareFiles(app.server)
   app.server.on('connection', () => context.queue.noteConnection())
   app.decorateRequest('callerAddress', '')
   app.decorateRequest('arrivedMs', 0)

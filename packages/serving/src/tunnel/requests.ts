@@ -19,6 +19,7 @@ import {
   splitEnvelope,
   textsIn,
 } from '@rollcall/protocol'
+import { holdUnsent, LARGE_RESULT_CHARS } from '@rollcall/upstream'
 import type { Incoming } from '../exchange.ts'
 import { NO_SESSION, offline } from '../failures.ts'
 import type { ServedInstance } from '../instance.ts'
@@ -81,6 +82,8 @@ export const serveRequest = async (
   if (instance === undefined) return answer.end(envelopeFailureLine(pinnedId(envelope) ? NO_SESSION : NOT_OFFERED))
   const write: Incoming['write'] = (frame) => {
     const pieces = piecesOf(frame)
+    const chars = pieces.reduce((sum, { length }) => sum + length, 0)
+    if (frame.outcome && chars >= LARGE_RESULT_CHARS && !stream.destroyed) stream.once('close', holdUnsent(chars))
     return frame.progress
       ? answer.writeUnlessBehind(pieces.join(''))
       : pieces.map((piece) => answer.write(piece)).at(-1)

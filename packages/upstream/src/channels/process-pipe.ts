@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { EndpointFault, pause, systemClock } from '@rollcall/client'
 import { Lines, parseMcpMessage } from '@rollcall/protocol'
+import { ArrivingResult } from '../held-results.ts'
 import { startCommand } from '../process/command.ts'
 import { type GuardedContainer, guardContainer } from '../process/container.ts'
 import { Descendants, sendSignal } from '../process/descendants.ts'
@@ -61,9 +62,15 @@ export class ProcessPipe implements Pipe {
     let lastOutput = ''
     child.stderr?.on('data', (piece: string) => (lastOutput = (lastOutput + piece).slice(-LAST_OUTPUT_CHARS)))
     const collected = new Lines(MESSAGE_BYTES_MAX)
+    const result = new ArrivingResult()
+    child.stdout?.once('close', () => result.end())
     child.stdout?.setEncoding('utf8').on('data', (piece: string) => {
       const lines = collected.push(piece)
       if (lines === undefined) return listener.onEnd(tooMuch())
+      if (lines.length > 0) result.end()
+      const room = result.add(piece.length)
+      if (room !== undefined) child.stdout?.pause()
+      void room?.then(() => child.stdout?.resume())
       for (const line of lines) {
         // Many servers also print a banner or their log.
         const message = line.includes('"jsonrpc"') ? parseMcpMessage(line.trim()) : undefined

@@ -7,6 +7,7 @@ import { pipeline, Readable, type Transform } from 'node:stream'
 import { createBrotliDecompress, createUnzip } from 'node:zlib'
 import { CLIENT_VERSION, EndpointFault } from '@rollcall/client'
 import { tooMuch } from '../channels/channel.ts'
+import { ArrivingResult } from '../held-results.ts'
 import { type HttpRequest, sendRequest } from './request.ts'
 import type { Route } from './route.ts'
 
@@ -70,11 +71,28 @@ export class PlainResponse {
   /** A short body arrives together with its head, and setting up the iterator of a stream would cost more than reading it. */
   #pieces(): AsyncIterable<string> | readonly string[] {
     const body = this.#body
-    if (body !== this.#message || !this.#message.complete || body.destroyed) return body.setEncoding('utf8')
+    if (body !== this.#message || !this.#message.complete || body.destroyed)
+      return this.#paced(body.setEncoding('utf8'))
     // Without a size, `read` returns only the first chunk.
     const bytes: Buffer | null = body.read(body.readableLength)
     body.resume()
     return bytes === null ? [] : [bytes.toString()]
+  }
+
+  async *#paced<Piece extends string | Buffer>(pieces: AsyncIterable<Piece>): AsyncGenerator<Piece> {
+    const result = new ArrivingResult()
+    const hasEvents = /^text\/event-stream/i.test(this.fields['content-type'] ?? '')
+    // A call that times out must not wait for room.
+    this.#body.once('close', () => result.end())
+    try {
+      for await (const piece of pieces) {
+        if (hasEvents && piece.includes('\n')) result.end()
+        else if (!this.#body.destroyed) await result.add(piece.length)
+        yield piece
+      }
+    } finally {
+      result.end()
+    }
   }
 
   /** A connection whose answer has arrived whole can be used again. */
@@ -83,10 +101,29 @@ export class PlainResponse {
     else this.#body.destroy()
   }
 
+  #pacedStream(): Readable {
+    const body = this.#body.on('error', () => undefined)
+    if (this.#message.complete && body === this.#message) return body
+    // A generator cannot be ended while it waits for the next piece, so a reader that cancels must reach the body itself.
+    const pieces = this.#paced<Buffer>(body)
+    return new Readable({
+      read() {
+        pieces.next().then(
+          ({ done, value }) => this.push(done ? null : value),
+          (error: Error) => this.destroy(error),
+        )
+      },
+      destroy(error, done) {
+        body.destroy()
+        done(error)
+      },
+    })
+  }
+
   toResponse(): Response {
     try {
       const { status, headers } = this
-      if (!WITHOUT_BODY.includes(status)) return new Response(webStreamOf(this.#body), { status, headers })
+      if (!WITHOUT_BODY.includes(status)) return new Response(webStreamOf(this.#pacedStream()), { status, headers })
       this.#message.resume()
       return new Response(null, { status, headers })
     } catch (error) {

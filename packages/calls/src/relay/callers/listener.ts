@@ -4,7 +4,7 @@ import { createServer, type RequestListener, type Server, ServerResponse } from 
 import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { AddressCounts, isWebSocketHandshake, requestIdOf, writeFailure } from '@rollcall/http'
+import { AddressCounts, isWebSocketHandshake, requestIdOf, spareFiles, writeFailure } from '@rollcall/http'
 import { type Failure, fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
 import type { RelayInit } from '../../host.ts'
@@ -41,6 +41,7 @@ export const createListener = (init: RelayInit, onExchange: (exchange: Exchange)
       ? createServer(options, onRequest)
       : createTlsServer({ ...options, ...tls.credentials, handshakeTimeout: HEADERS_MS }, onRequest)
   server.maxConnections = CONNECTIONS_PER_CALL * config.relay.openCalls
+  spareFiles(server)
   if (!config.http.trustProxy) limitPerAddress(server, server.maxConnections / 2)
   server.on('checkContinue', (request, response) =>
     onExchange(
