@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { describeProgram } from '@rollcall/cli'
 import { CLIENT_ERRORS } from '@rollcall/client'
-import { WARNING_KINDS } from '@rollcall/core'
+import { PROBLEM_KINDS } from '@rollcall/core'
 import { NODE_METRICS, PROCESS_METRICS } from '@rollcall/node'
 import { CLOSE_CODES, ERRORS } from '@rollcall/protocol'
 import type { Entity } from '../packages/dashboard/src/app/api.ts'
@@ -38,12 +38,6 @@ test('every error, close code and metric has its own row', () => {
   for (const name of Object.keys(NODE_METRICS)) assert.ok(metrics.includes(`| \`rollcall_${name}\` `), name)
 })
 
-test('each severe warning of a cluster fires an alert of Prometheus', () => {
-  const [, kinds = ''] = /rollcall_cluster_warnings\{kind=~"(.*?)"/.exec(read('deploy/prometheus/alerts.yml')) ?? []
-  const severe = Object.entries(WARNING_KINDS).flatMap(([kind, isSevere]) => (isSevere ? [kind] : []))
-  assert.deepEqual(kinds.split('|').sort(), severe.sort())
-})
-
 test('the alerts and the Grafana dashboard name only existing metrics, and the alerts only existing runbooks', () => {
   const known = new Set(Object.keys(PROCESS_METRICS))
   for (const [name, { kind }] of Object.entries(NODE_METRICS))
@@ -70,9 +64,9 @@ test('a table pads its columns to equal width', () => {
   assert.equal(table(['a', 'b'], [['long', '']]), '| a    | b   |\n| ---- | --- |\n| long |     |')
 })
 
-test('the runbooks explain every kind of warning', () => {
+test('the runbooks explain every kind of problem', () => {
   const page = read('docs/runbooks.md')
-  for (const kind of Object.keys(WARNING_KINDS)) assert.ok(page.includes(`| \`${kind}\` `), kind)
+  for (const kind of Object.keys(PROBLEM_KINDS)) assert.ok(page.includes(`| \`${kind}\` `), kind)
 })
 
 test('the manual names every program of docs/examples', () => {

@@ -14,9 +14,6 @@ tests:
       - { series: 'rollcall_build_info{job="rollcall", instance="a"}', values: "1x29 stale _x2 1x90" }
       - { series: 'rollcall_build_info{job="rollcall", instance="b"}', values: "1x37 stale _x2 1x82" }
       - { series: 'rollcall_build_info{job="rollcall", instance="c"}', values: "1x45 stale _x2 1x74" }
-      - { series: 'rollcall_ready{job="rollcall", instance="a"}', values: "1x29 stale _x2 0x1 1x88" }
-      - { series: 'rollcall_ready{job="rollcall", instance="b"}', values: "1x37 stale _x2 0x1 1x80" }
-      - { series: 'rollcall_ready{job="rollcall", instance="c"}', values: "1x45 stale _x2 0x1 1x72" }
       - {
           series: 'rollcall_peers{job="rollcall", instance="a", state="alive"}',
           values: "2x29 stale _x2 0x1 2x2 1x5 2x2 1x5 2x70",
@@ -26,16 +23,12 @@ tests:
           values: "2x29 1x5 2x1 stale _x2 0x1 2x3 1x5 2x70",
         }
       - {
-          series: 'rollcall_peers_diverged{job="rollcall", instance="a"}',
-          values: "0x29 stale _x2 0x1 2x3 0x2 1x3 0x2 1x3 0x70",
+          series: 'rollcall_cluster_problems{job="rollcall", instance="c", kind="member_missing", severity="error", node="a"}',
+          values: "_x30 1x2 stale",
         }
       - {
-          series: 'rollcall_peers_diverged{job="rollcall", instance="b"}',
-          values: "0x33 1x3 stale _x2 0x1 2x3 0x2 1x3 0x70",
-        }
-      - {
-          series: 'rollcall_cluster_members_missing{job="rollcall", instance="c"}',
-          values: "0x29 1x15 stale _x2 2x1 0x70",
+          series: 'rollcall_cluster_problems{job="rollcall", instance="c", kind="node_syncing", severity="error", node="a"}',
+          values: "_x33 1x4 stale",
         }
       - { series: 'process_start_time_seconds{job="rollcall", instance="a"}', values: "100x29 stale _x2 2000x90" }
       - { series: 'process_start_time_seconds{job="rollcall", instance="b"}', values: "100x37 stale _x2 2500x82" }
@@ -71,29 +64,46 @@ tests:
         exp_samples:
           - { labels: '{alertname="RollcallAgentsSuspect"}', value: 1 }
           - { labels: '{alertname="RollcallNodeDown"}', value: 3 }
-          - { labels: '{alertname="RollcallNodeNotReady"}', value: 3 }
           - { labels: '{alertname="RollcallNodesDisconnected"}', value: 2 }
-          - { labels: '{alertname="RollcallNodesDiverged"}', value: 1 }
-          - { labels: '{alertname="RollcallMembersMissing"}', value: 1 }
+          - { labels: '{alertname="RollcallClusterError"}', value: 2 }
 
-  - name: a converged side of a split, a lag and a severe warning fire, even if Prometheus sees only this node
+  - name: a problem fires once however many nodes report it, and ends with its series
     interval: 1m
     input_series:
-      - { series: 'rollcall_cluster_converged{job="rollcall", instance="a"}', values: "1x60" }
-      - { series: 'rollcall_cluster_members_missing{job="rollcall", instance="a"}', values: "2x60" }
-      - { series: 'rollcall_cluster_lag_seconds{job="rollcall", instance="a"}', values: "0+60x60" }
-      - { series: 'rollcall_cluster_warnings{job="rollcall", instance="a", kind="clock_differs"}', values: "1x60" }
-      - { series: 'rollcall_cluster_warnings{job="rollcall", instance="a", kind="duplicate_node"}', values: "0x60" }
-      - { series: 'rollcall_cluster_warnings{job="rollcall", instance="a", kind="inherited_data"}', values: "1x60" }
+      - {
+          series: 'rollcall_cluster_problems{job="rollcall", instance="a", kind="member_missing", severity="error", node="c"}',
+          values: "1x60",
+        }
+      - {
+          series: 'rollcall_cluster_problems{job="rollcall", instance="b", kind="member_missing", severity="error", node="c"}',
+          values: "1x60",
+        }
+      - {
+          series: 'rollcall_cluster_problems{job="rollcall", instance="a", kind="backup_failed", severity="warning", node="b"}',
+          values: "1x40 stale",
+        }
+      - {
+          series: 'rollcall_cluster_problems{job="rollcall", instance="b", kind="backup_failed", severity="warning", node="b"}',
+          values: "1x40 stale",
+        }
     promql_expr_test:
-      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, kind, node, severity) (ALERTS{alertstate="firing"})
         eval_time: 35m
         exp_samples:
-          - { labels: '{alertname="RollcallMembersMissing"}', value: 1 }
-          - { labels: '{alertname="RollcallClusterLagging"}', value: 1 }
-          - { labels: '{alertname="RollcallClusterMisconfigured", kind="clock_differs"}', value: 1 }
+          - {
+              labels: '{alertname="RollcallClusterError", kind="member_missing", node="c", severity="critical"}',
+              value: 1,
+            }
+          - {
+              labels: '{alertname="RollcallClusterWarning", kind="backup_failed", node="b", severity="warning"}',
+              value: 1,
+            }
+      - expr: count by (kind) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{kind="member_missing"}', value: 1 }
 
-  - name: each lasting problem fires its alert
+  - name: what a node cannot report about itself fires its alert
     interval: 1m
     input_series:
       - { series: 'up{job="rollcall", instance="down"}', values: "0x60" }
@@ -101,40 +111,13 @@ tests:
       - { series: 'up{job="rollcall", instance="good"}', values: "1x60" }
       - { series: 'rollcall_build_info{job="rollcall", instance="bad"}', values: "1x60" }
       - { series: 'rollcall_build_info{job="rollcall", instance="good"}', values: "1x60" }
-      - { series: 'rollcall_ready{job="rollcall", instance="bad"}', values: "0x60" }
-      - { series: 'rollcall_ready{job="rollcall", instance="good"}', values: "1x60" }
       - { series: 'rollcall_peers{job="rollcall", instance="bad", state="alive"}', values: "0x60" }
       - { series: 'rollcall_peers{job="rollcall", instance="good", state="alive"}', values: "3x60" }
-      - { series: 'rollcall_peers_diverged{job="rollcall", instance="bad"}', values: "1x60" }
-      - { series: 'rollcall_peers_diverged{job="rollcall", instance="good"}', values: "0x60" }
       - {
           series: 'process_start_time_seconds{job="rollcall", instance="bad"}',
           values: "0x9 600x9 1200x9 1800x9 2400x9 3000x9",
         }
       - { series: 'process_start_time_seconds{job="rollcall", instance="good"}', values: "0x60" }
-      - { series: 'rollcall_capacity_used_ratio{job="rollcall", instance="bad"}', values: "0.95x60" }
-      - { series: 'rollcall_capacity_used_ratio{job="rollcall", instance="good"}', values: "0.85x60" }
-      - {
-          series: 'rollcall_event_loop_lag_seconds_bucket{job="rollcall", instance="bad", le="0.5"}',
-          values: "0+90x60",
-        }
-      - { series: 'rollcall_event_loop_lag_seconds_bucket{job="rollcall", instance="bad", le="1"}', values: "0+100x60" }
-      - {
-          series: 'rollcall_event_loop_lag_seconds_bucket{job="rollcall", instance="bad", le="+Inf"}',
-          values: "0+100x60",
-        }
-      - {
-          series: 'rollcall_event_loop_lag_seconds_bucket{job="rollcall", instance="good", le="0.5"}',
-          values: "0+100x60",
-        }
-      - {
-          series: 'rollcall_event_loop_lag_seconds_bucket{job="rollcall", instance="good", le="1"}',
-          values: "0+100x60",
-        }
-      - {
-          series: 'rollcall_event_loop_lag_seconds_bucket{job="rollcall", instance="good", le="+Inf"}',
-          values: "0+100x60",
-        }
       - { series: 'rollcall_entities{job="rollcall", instance="good", status="active"}', values: "100x45 50x15" }
       - {
           series: 'rollcall_transitions_total{job="rollcall", instance="good", from="active", to="inactive", reason="silence"}',
@@ -157,11 +140,7 @@ tests:
         eval_time: 55m
         exp_samples:
           - { labels: '{alertname="RollcallNodeDown", instance="down"}', value: 1 }
-          - { labels: '{alertname="RollcallNodeNotReady", instance="bad"}', value: 1 }
           - { labels: '{alertname="RollcallNodeRestarts", instance="bad"}', value: 1 }
           - { labels: '{alertname="RollcallNodesDisconnected", instance="bad"}', value: 1 }
-          - { labels: '{alertname="RollcallNodesDiverged", instance="bad"}', value: 1 }
-          - { labels: '{alertname="RollcallNodeAlmostFull", instance="bad"}', value: 1 }
-          - { labels: '{alertname="RollcallNodeOverloaded", instance="bad"}', value: 1 }
           - { labels: '{alertname="RollcallAgentsSilent"}', value: 1 }
           - { labels: '{alertname="RollcallAgentsSuspect"}', value: 1 }

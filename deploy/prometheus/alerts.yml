@@ -14,16 +14,6 @@ groups:
           action: Start the node again, or replace it if its machine is lost. Its agents use the other nodes.
           runbook: docs/runbooks.md#a-node-does-not-answer
 
-      - alert: RollcallNodeNotReady
-        expr: rollcall_ready == 0
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} runs, but rejects requests."
-          action: Run `rollcall node status` on this node. It shows the reason, such as a full disk or a wrong clock.
-          runbook: docs/runbooks.md#a-node-does-not-become-ready
-
       - alert: RollcallNodeRestarts
         expr: changes(process_start_time_seconds{job=~"rollcall.*"}[1h]) > 4
         for: 5m
@@ -34,6 +24,7 @@ groups:
           action: Read the last error in the log of the node before each restart.
           runbook: docs/runbooks.md#a-node-does-not-answer
 
+      # A node that has lost its data and founded a cluster of its own misses nobody.
       - alert: RollcallNodesDisconnected
         expr: rollcall_peers{state="alive"} + 1 < on (job) group_left () count by (job) (rollcall_build_info)
         for: 15m
@@ -44,66 +35,26 @@ groups:
           action: Check that the nodes reach each other at the addresses in `mesh.announce`, by default on port 9001.
           runbook: docs/runbooks.md#members-are-missing
 
-      - alert: RollcallNodesDiverged
-        expr: min_over_time(rollcall_peers_diverged[5m]) > 0
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} and {{ $value }} other nodes have different data."
-          action: Run `rollcall node status`. It names the nodes, and the dashboard lists the entities that differ.
-          runbook: docs/runbooks.md#the-nodes-have-not-converged
-
-      - alert: RollcallMembersMissing
-        expr: rollcall_cluster_members_missing > 0
-        for: 30m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} gets no status from {{ $value }} members, and may lack their changes."
-          action: Run `rollcall node peers`. Start or reconnect these nodes, or remove them with `rollcall cluster remove`.
-          runbook: docs/runbooks.md#members-are-missing
-
-      - alert: RollcallClusterLagging
-        expr: rollcall_cluster_lag_seconds > 120
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} or a node that it reaches lags by {{ $value | humanizeDuration }}."
-          action: Run `rollcall node status`, and check the load of the nodes and the network between them.
-          runbook: docs/runbooks.md#the-cluster-lags
-
-      - alert: RollcallClusterMisconfigured
-        expr: rollcall_cluster_warnings{kind=~"duplicate_node|settings_differ|clock_differs|node_refused|handover_waiting"} > 0
+      # Every node reports the problems of all nodes, so these two rules cover each kind, and fire once for a cluster.
+      - alert: RollcallClusterError
+        expr: max by (job, kind, node) (rollcall_cluster_problems{severity="error"}) > 0
         for: 15m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} reports {{ $labels.kind }}, so answers of the cluster can be wrong."
-          action: Run `rollcall node status`. Its warnings name the nodes and the remedy.
-          runbook: docs/runbooks.md#the-cluster-has-a-warning
+          summary: "The cluster {{ $labels.job }} has the error {{ $labels.kind }}{{ with $labels.node }} at {{ . }}{{ end }}."
+          action: Run `rollcall status` at any node. It prints the cause and the remedy.
+          runbook: docs/runbooks.md#the-cluster-has-a-problem
 
-      - alert: RollcallNodeAlmostFull
-        expr: rollcall_capacity_used_ratio > 0.9
+      - alert: RollcallClusterWarning
+        expr: max by (job, kind, node) (rollcall_cluster_problems{severity="warning"}) > 0
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its capacity."
-          action: Remove unused registrations, or give the nodes more memory. A node that is full rejects registrations.
-          runbook: docs/runbooks.md#a-node-is-full
-
-      - alert: RollcallNodeOverloaded
-        expr: >-
-          histogram_quantile(0.99, sum by (job, instance, le) (rate(rollcall_event_loop_lag_seconds_bucket[5m]))) > 0.5
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Requests to {{ $labels.instance }} wait {{ $value | humanizeDuration }} for the processor."
-          action: Give the node a faster processor, or remove other load from its machine.
-          runbook: docs/runbooks.md#a-node-is-overloaded
+          summary: "The cluster {{ $labels.job }} has the warning {{ $labels.kind }}{{ with $labels.node }} at {{ . }}{{ end }}."
+          action: Run `rollcall status` at any node. It prints the cause and the remedy.
+          runbook: docs/runbooks.md#the-cluster-has-a-problem
 
       - alert: RollcallAgentsSilent
         # The median of the nodes: one that was down for long notices old silences at its start. An edge node notices only

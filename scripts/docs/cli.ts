@@ -27,8 +27,8 @@ The command asks the other nodes itself, at the URLs that they announce. Your to
 \`--node\`. In a closed cluster, or outside the network of the nodes, name each node with \`--registry\`. Without a witness, the
 output gives the cause and the remedy for each other node; with \`--json\`, they are in \`advice\`.`,
   doctor: `The checks are dns, tcp, tls, http, clock, websocket, hello, beat, record, status, second node, instances, key and cluster.
-The last fails if a member is missing, the nodes have not converged, or a warning is severe. Each result is
-\`ok\`, \`fail\` with cause and remedy, or \`skipped\`. The exit code is that of the first failure.
+The last shows the problems of the cluster, and fails if one is an error. Each result is
+\`ok\`, \`warning\` or \`fail\` with cause and remedy, or \`skipped\`. The exit code is that of the first failure.
 
 A heartbeat would replace the session of a running process with the same key. The doctor therefore sends none if the instance is
 running, unless \`--take-over\` is set. If the instance counts as running only because of that heartbeat, it sends a goodbye at the end. For the instance of

@@ -50,7 +50,7 @@ const own = (admins, more) => [
   ])}`,
 ]
 const a = await cluster.start('a', [...own('platform'), 'log.calls=true', RELAY])
-const b = await cluster.start('b', own('former', { token_file: tokenFile }))
+await cluster.start('b', own('former', { token_file: tokenFile }))
 const { run, done, apply, applied } = operatorOf(join(cluster.folder, 'cluster.key'), () => a)
 const policyWith = (scopes, path = 'keys') =>
   `${CLOSED}[[access.issuers]]\nissuer = "${issuer}"\naudiences = ["rollcall"]\nkeys_url = "${issuer}/${path}"\n` +
@@ -79,7 +79,7 @@ test('P5: without a policy each node follows its own file, the cluster warns of 
   assert.deepEqual(await everywhere('/v1/cluster/tokens', former), [403, 200])
   assert.match(
     await eventually('the warning', () => warningOf(a, 'access_differs')),
-    /^b and a differ in access.grants and log.calls;/,
+    /^access.grants has one value on [ab], and another on [ab];/,
   )
   const { stdout, stderr } = await run('cluster export', { token: platform })
   assert.deepEqual(stdout.match(/^claims = .*/gm), ['claims = { groups = "staff" }'])
@@ -118,8 +118,11 @@ test('P7, P8: one apply closes all nodes and their streams, and replaces the log
   assert.deepEqual(await everywhere('/.well-known/oauth-protected-resource'), [200, 200, 200])
   for (const { url } of cluster.nodes) assert.equal((await new ZyndAgent('stranger').register(url)).status, 401)
   await eventually('the end of the streams', () => open() === 0)
-  assert.match(warningOf(b, 'settings_ignored'), /^b ignores its own access.grants/)
-  assert.deepEqual(a.registry.cluster.view().warnings, [])
+  const textsAt = ({ registry }) => registry.cluster.view().warnings.map(({ text }) => text)
+  await eventually('the overruled grants', () => /overrules [^;]*access.grants[^;]* of b;/.test(textsAt(a).join()))
+  await eventually('no other warning', () =>
+    textsAt(a).every((text) => text.startsWith('the policy of the cluster overrules')),
+  )
   assert.equal((await apply(USUAL, '--check', { token: platform })).code, 0)
 })
 

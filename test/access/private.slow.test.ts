@@ -382,7 +382,7 @@ test('P5: nodes report a member with a weaker policy, and an open edge node show
       warnings(node)
         .map(({ text }) => text)
         .join(),
-      /^lax lets anyone read and register, unlike \w+; set access.read = "token" and the registration.policy of the other nodes there$/,
+      /^lax lets anyone read and register, unlike .+; give it the access.read and registration.policy of the other nodes/,
     )
   }
 })

@@ -50,7 +50,7 @@ test('after the loss of all nodes, the steps that restore prints lead to a healt
   )
   copyKey()
   const { registry } = await cluster.start('a', [])
-  assert.match(registry.cluster.view().reasons.join('\n'), /^no status received from b yet; cannot reach .*$/)
+  assert.match(registry.cluster.view().reasons.join('\n'), /^b has sent no status yet \(cannot reach .*$/m)
   for (const [, line] of stderr.matchAll(/rollcall (cluster remove .*) # b/g))
     assert.equal((await cluster.command(line)).code, 0)
   await cluster.start('b', [])

@@ -151,10 +151,9 @@ test('C10c, C10d: restrictions that the review never saw are carried over to eve
     const { cluster } = node.registry
     assert.deepEqual(new Set(cluster.bans().map(({ subject }) => subject)), new Set([spam.id, second.id]))
     assert.equal(cluster.policy.current.registration.needsToken, true)
-    assert.deepEqual(
-      cluster.view().warnings.map(({ kind }) => kind),
-      ['access_differs'],
-    )
+    // The thief's node still dials, and the policy overrules the open settings of this test.
+    const kinds = () => [...new Set(cluster.view().warnings.map(({ kind }) => kind))].join()
+    await eventually('the warnings', () => kinds() === 'removed_node_running,settings_ignored,access_differs')
   }
   assert.match(await accountAt(a.url, support).call('notes:whoami'), /disabled the service \(incident\)/)
   const log = await done('audit log', { token: onCall })

@@ -27,7 +27,29 @@ test('an open node and a token that expires soon are marked', { skip: browserMis
 
   const page = await browser.newPage({ extraHTTPHeaders: { authorization: `Bearer ${admin}` } })
   await page.goto(`${url}/nodes`)
-  assert.match(await page.locator('tr.silent').textContent(), /open\s*access differs/)
+  assert.match(await page.locator('tr.silent').textContent(), /open\s*weaker access/)
   await page.goto(`${url}/teams`)
   await page.getByRole('row', { name: /rack expires soon/ }).waitFor()
+})
+
+test('the pages show the problems of another node, until they end', { skip: browserMissing }, async (t) => {
+  const cluster = new LocalCluster()
+  const browser = await launchBrowser()
+  t.after(() => browser.close().then(() => cluster.clear()))
+  const { url } = await cluster.start('m1', [])
+  const other = (await cluster.start('m2', [])).registry.cluster
+  let isBroken = true
+  other.watchFor('backup_failed', () => (isBroken ? 'cannot write its backup into <b>/backups</b>' : undefined))
+  other.watchFor('settings_invalid', () => (isBroken ? '/settings/node.toml' : undefined))
+  const page = await browser.newPage()
+  await page.goto(url)
+  await page.getByRole('link', { name: /m2 cannot write its backup into <b>/ }).waitFor()
+  await page.getByRole('link', { name: 'The cluster needs attention.' }).first().click()
+  const problems = page.getByRole('list', { name: 'Problems' }).getByRole('listitem')
+  await problems.filter({ hasText: /^Error: m2 cannot load its settings file.*What to do: correct the file/ }).waitFor()
+  await problems.filter({ hasText: /^Warning: m2 cannot write its backup/ }).waitFor()
+  assert.match(await page.locator('tr.gone').textContent(), /m2\s*settings invalid/)
+  isBroken = false
+  await page.getByRole('heading', { name: 'Both nodes have the same registrations.' }).waitFor()
+  assert.equal(await problems.count(), 0)
 })

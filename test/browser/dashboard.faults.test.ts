@@ -372,7 +372,7 @@ test('the nodes view lists an agent that is missing on a node that is full', { s
   const full = await cluster.add({ settings: ['limits.entities=1'] })
   await full.ready()
   const page = await openPage('/nodes')
-  await headline(page, 'The nodes do not have the same registrations yet.')
+  await headline(page, 'The cluster needs attention.')
   const differences = page.getByRole('region', { name: 'Where they differ' })
   await differences
     .getByText(/Missing on node-3\./)

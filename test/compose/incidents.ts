@@ -170,9 +170,11 @@ class Scene {
   /** Waits for as many alerts as are expected so far, and compares them. */
   async #alerted(meanwhile?: () => Promise<void>): Promise<void> {
     const received = (): string[] =>
-      this.#init.alerts.map(({ type, name, container, cause }) =>
-        type === 'watcher.down' ? `${type} ${name}` : `${type} ${name} ${container} ${cause}`,
-      )
+      this.#init.alerts
+        .filter(({ type }) => type !== 'alert.ended')
+        .map(({ type, name, container, cause }) =>
+          type === 'watcher.down' ? `${type} ${name}` : `${type} ${name} ${container} ${cause}`,
+        )
     await until(WAIT_MS, async () => {
       await meanwhile?.()
       return received().length >= this.#expected.length || `expected [${this.#expected}], got [${received()}]`

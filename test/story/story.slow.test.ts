@@ -136,9 +136,13 @@ test('the story', async (t) => {
         })
   }
   let heard = 0
+  /** The end of an alert can arrive during any later step. */
+  const events = () =>
+    [...new Map(hook.seen.events.map((event) => [event.id, event])).values()].filter(
+      ({ type }) => type !== 'alert.ended',
+    )
   /** Waits for these alerts, in the order of their texts. Any other fails this or a later step. */
   const hears = async (...patterns) => {
-    const events = () => [...new Map(hook.seen.events.map((event) => [event.id, event])).values()]
     await until(90_000, `alerts ${patterns}`, async () => events().length >= heard + patterns.length)
     const texts = events()
       .slice(heard)
@@ -330,7 +334,9 @@ test('the story', async (t) => {
     await agree()
     assert.equal(watchers.second.hasEnded, false)
     assert.deepEqual(
-      hook.seen.events.slice(heard).filter(({ type }) => type === 'entity.down'),
+      events()
+        .slice(heard)
+        .filter(({ type }) => type === 'entity.down'),
       [],
       'nothing that runs is reported',
     )

@@ -57,6 +57,12 @@ export class AlertService implements Alerts {
       registry.events.subscribe({ listener: (event) => this.#watcher.onRegistry(event) }),
       registry.catalog.subscribe((id) => this.#watcher.onHealth(id)),
     ]
+    registry.cluster.watchFor('receiver_failing', () => {
+      const failures = this.#senders.flatMap(({ receiver, failure }) =>
+        failure ? `${receiver.name} (${failure})` : [],
+      )
+      return failures.join(' and ') || undefined
+    })
     const nowMs = clock.monotonicMs()
     Object.assign(this.#last, { tickMs: nowMs, outdatedMs: nowMs + SILENT_MS, unreadyMs: nowMs })
     this.#tick()

@@ -4,5 +4,5 @@ import { createHash } from 'node:crypto'
 const DIGITS = 20
 
 /** Returns an id that all nodes derive alike from the same parts. */
-export const idOf = (prefix: 'evt' | 'msg' | 'rcv', parts: readonly (string | number)[]): string =>
+export const idOf = (prefix: 'evt' | 'prb' | 'msg' | 'rcv', parts: readonly (string | number)[]): string =>
   `${prefix}_${createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, DIGITS)}`

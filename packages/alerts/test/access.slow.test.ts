@@ -27,7 +27,7 @@ test('an open node in a private cluster is one alert, which ends when the nodes 
     await world.stop(world.node(0))
     world.node(0).settings = { own: ownWith(isPrivate ? 'token' : 'everyone') }
     await world.startAll(100)
-    assert.deepEqual(world.take(), isPrivate ? [] : ['access.differs cluster'])
+    assert.deepEqual(world.take(), [isPrivate ? 'alert.ended cluster' : 'access.differs cluster'])
   }
 })
 
@@ -35,7 +35,7 @@ test('P5: a node that does not print its calls, unlike the others, is one alert'
   const world = new World(3, [receiver('ops')])
   for (const [at, node] of world.cluster.nodes.entries()) node.settings = { own: ownWith('token', { calls: at > 0 }) }
   await world.startAll(200)
-  assert.match(eventsOf(world.sent[0])[0].text, /differ in log.calls/)
+  assert.match(eventsOf(world.sent[0])[0].text, /log.calls has one value on node-1 and node-2, and another on node-0/)
   assert.deepEqual(world.take(), ['access.differs cluster'])
 })
 
@@ -55,7 +55,11 @@ test('P7: two policies that did not see each other are one alert, until the next
   assert.deepEqual(world.take(), ['access.differs cluster'])
   await world.cluster.until(applyAt(world.node(1), 'token'))
   await world.pass(200)
-  assert.deepEqual([world.take(), world.node(0).registry.cluster.view().warnings], [[], []])
+  const kinds = world
+    .node(0)
+    .cluster()
+    .problems.map(({ kind }) => kind)
+  assert.deepEqual([world.take(), kinds.includes('access_differs')], [[], false])
 })
 
 test('a team gets one alert before a token expires that only an edge node sees', async () => {
@@ -85,7 +89,7 @@ test('a team gets one alert before a token expires that only an edge node sees',
   assert.deepEqual(await useAfter(20), ['token.expiring token aaaaaaaaaaaa'])
   assert.match(paged().summary, /^The token a+ of the team shop is in use, and it expires at \S+Z\. Replace it/)
   assert.deepEqual([await useAfter(20), paged().end_event_id], [[], undefined])
-  assert.deepEqual([await useAfter(40), world.take('mall')], [[], []])
+  assert.deepEqual([await useAfter(40), world.take('mall')], [['alert.ended token aaaaaaaaaaaa'], []])
   assert.ok(paged().end_event_id)
 })
 

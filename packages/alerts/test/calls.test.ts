@@ -67,7 +67,7 @@ test('W7: the mute of one service does not hide the others, and a withdrawn offe
   cut(0, 1)
   assert.deepEqual(await after(40), [DOWN.replace('shop/pay', 'mall/stock')])
   state.isOffered = false
-  assert.deepEqual(await after(120), [])
+  assert.match((await after(120)).join(), /^This alert has ended: No call passes to mall\/stock[^,]*$/)
   state.isOffered = true
   assert.equal((await after(40)).length, 1)
 })

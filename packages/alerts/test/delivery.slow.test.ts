@@ -46,7 +46,7 @@ test('W3, W4: both sides of a partition send, with equal ids, and nothing is rep
   world.take()
   world.cluster.network.heal()
   await world.pass(60)
-  assert.deepEqual(world.take(), [])
+  assert.deepEqual(world.take(), ['alert.ended node-0, alert.ended node-1, alert.ended node-2'])
 })
 
 test('W2: an agent that a cut-off node reported is up again after the partition, once', async () => {
@@ -58,7 +58,7 @@ test('W2: an agent that a cut-off node reported is up again after the partition,
   assert.equal(world.take().filter((text) => text.includes('entity.down a')).length, 1)
   world.cluster.network.heal()
   await world.pass(180)
-  assert.deepEqual(world.take(), ['entity.up a'])
+  assert.deepEqual(world.take(), ['alert.ended node-0, alert.ended node-1, entity.up a'])
 })
 
 test('W6: a retry keeps its id, respects Retry-After and survives a crash of the only node; later events follow', async () => {

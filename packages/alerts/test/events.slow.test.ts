@@ -55,6 +55,7 @@ test('W1: an agent that dies with its node is reported within 40 s with the node
   await world.pass(39)
   assert.deepEqual(world.take(), [`entity.down dies, node.down ${name}`])
   await world.startAll()
+  assert.deepEqual(world.take(), [`alert.ended ${name}`])
   await world.crash(world.node(0))
   await world.pass(39)
   assert.deepEqual(world.take(), [`node.down ${name}`])
@@ -72,7 +73,7 @@ test('W1: a node whose store fails is down once, until it can write again', asyn
     await world.pass(120)
     node.failWrites(false)
     await world.pass(60)
-    assert.deepEqual(world.take(), [])
+    assert.deepEqual(world.take(), [`alert.ended ${name}`])
   }
 })
 
@@ -86,6 +87,38 @@ test('W1: a node that announced its stop is not down, also for a node that resta
   await world.startNode(world.node(0))
   await world.pass(90)
   assert.deepEqual(world.take(), [])
+})
+
+test('W1: a node that was stopped as planned is down after 15 minutes, until it returns', async () => {
+  const world = await World.start(2)
+  const [node, name] = [world.node(1), world.node(0).runtime.nameOf(world.node(1).id)]
+  node.runtime.drain()
+  await world.pass(1)
+  await world.stop(node)
+  await world.pass(880)
+  assert.deepEqual(world.take(), [])
+  await world.pass(60)
+  assert.match(eventsOf(world.sent[0])[0].text, /stopped as planned, and has not returned/)
+  assert.deepEqual(world.take(), [`node.down ${name}`])
+  await world.startAll()
+  assert.deepEqual(world.take(), [`alert.ended ${name}`])
+})
+
+test('W9: a rolling change of a setting alerts nobody, and one that stops halfway does', async () => {
+  const world = await World.start()
+  const restartWith = async (node, thresholdMs) => {
+    node.runtime.drain()
+    await world.pass(1)
+    await world.stop(node)
+    await world.pass(40)
+    node.settings = { thresholdMs }
+    await world.startAll(30)
+  }
+  for (const node of world.cluster.nodes) await restartWith(node, 400_000)
+  assert.deepEqual(world.take(), [])
+  await restartWith(world.cluster.node(2), 300_000)
+  await world.pass(300)
+  assert.deepEqual(world.take(), ['cluster.problem node-2'])
 })
 
 test('W1: a service is degraded, down and up with its instances, and a replaced instance does not count', async () => {
@@ -187,7 +220,7 @@ test('W1: a degraded service that loses its instances before a restart waits for
   world.kill(last)
   await world.stop(node)
   await world.startAll()
-  assert.deepEqual(world.take(), [])
+  assert.deepEqual(world.take(), ['alert.ended pay'], 'only the alert about the removed instance ends')
   await world.pass(60)
   assert.deepEqual(world.take(), ['service.stopped pay'])
 })

@@ -114,7 +114,7 @@ test('a change that two nodes reported is sent once, and fires in Alertmanager u
   assert.ok(Math.max(...ends()) > world.nowMs + 200_000)
   push(world, event('e3', 'closed', Math.floor(world.nowMs)))
   await world.pass(10)
-  assert.deepEqual(world.take(), [])
+  assert.deepEqual(world.take(), ['alert.ended a'])
   assert.ok((ends().at(-1) ?? Infinity) < world.nowMs)
 })
 

@@ -62,9 +62,25 @@ export const ComparisonSchema = Type.Object({
 })
 export type ComparisonJson = Static<typeof ComparisonSchema>
 
+const ProblemSchema = Type.Object({
+  kind: Type.String({ description: 'For example member_missing, rules_differ or backup_failed.' }),
+  severity: Type.Union([Type.Literal('error'), Type.Literal('warning')], {
+    description: 'An error makes the cluster unhealthy, and a warning does not.',
+  }),
+  key: Type.String({ description: 'The same at all nodes, and for as long as the problem lasts.' }),
+  nodes: Type.Array(Type.String(), { description: 'Ids of the members that it is about; none for the whole cluster.' }),
+  text: Type.String(),
+  remedy: Type.String(),
+  since: Time,
+})
+
 export const ClusterSchema = Type.Object({
+  problems: Type.Array(ProblemSchema, {
+    description: 'The problems of all nodes, the errors first. The verdicts, reasons and warnings derive from them.',
+  }),
   converged: Type.Boolean({
-    description: 'True if the reachable nodes agree. Also true on each side of a network partition.',
+    description:
+      'True if the reachable nodes have the same registrations, rules, tokens and policy. Also true on each side of a network partition.',
   }),
   reasons: Type.Array(Type.String()),
   lag_seconds: Type.Number({
@@ -72,7 +88,7 @@ export const ClusterSchema = Type.Object({
   }),
   missing: Type.Array(Type.String(), { description: 'Ids of the members from which no status arrives.' }),
   whole: Type.Boolean({ description: 'True if no member is missing.' }),
-  healthy: Type.Boolean({ description: 'True if the cluster is converged and whole, and no warning is severe.' }),
+  healthy: Type.Boolean({ description: 'True if no problem is an error.' }),
   warnings: Type.Array(
     Type.Object({
       kind: Type.String({ description: 'For example duplicate_node, settings_differ or clock_differs.' }),

@@ -105,11 +105,15 @@ export interface ClusterNode extends JsonObject, Pick<ClusterMembers['nodes'][nu
 
 export interface ClusterWarning extends JsonObject, Readonly<ClusterMembers['warnings'][number]> {}
 
+export interface ClusterProblem extends JsonObject, Readonly<ClusterMembers['problems'][number]> {}
+
 export interface ClusterHealth
   extends Pick<ClusterMembers, 'missing' | 'whole' | 'healthy' | 'search_model' | 'refused_without_token'> {
   /** Age of the oldest change that a reachable node may still lack. Null if the node does not report it. */
   readonly lag_seconds: number | null
   readonly warnings: readonly ClusterWarning[]
+  /** The problems of all nodes, the errors first. Absent if the node is older than this list. */
+  readonly problems?: readonly ClusterProblem[]
 }
 
 /** `converged` is also true on each side of a split: see `healthy`. */
@@ -166,6 +170,7 @@ export const clusterOf = ({ body, registry }: Answer): Cluster & ClusterHealth =
     whole: body.whole === true,
     healthy: body.healthy === true,
     warnings: listOf(body.warnings).filter(isWarning),
+    ...(Array.isArray(body.problems) && { problems: body.problems as readonly ClusterProblem[] }),
     nodes: members,
     ...(Array.isArray(body.refused_without_token) && {
       refused_without_token: body.refused_without_token as NonNullable<ClusterHealth['refused_without_token']>,

@@ -16,7 +16,7 @@ test('a silent agent without a rejected heartbeat should be started', () => {
   const { Heartbeats = '', Rejections = '', Clocks = '' } = findings({})
   assert.match(Heartbeats, /^failed: The last one arrived 12 min ago at another node\. Send heartbeats with/)
   assert.equal(Rejections, 'unknown: This node rejected no heartbeat. Other nodes may have.')
-  assert.equal(Clocks, 'ok: The nodes have the same time.')
+  assert.equal(Clocks, 'ok: The clocks of the nodes agree closely enough.')
 })
 
 test('an agent that signed off because of its own check shows the result of the check', () => {

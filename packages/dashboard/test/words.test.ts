@@ -37,8 +37,11 @@ const cluster = (change: Partial<ClusterNode>, others: readonly ClusterNode[] = 
   const nodes = [node({ self: true, ...change }), ...others]
   const converged = nodes.every(({ digest }) => digest === 'ab')
   const missing = nodes.filter(({ state }) => state !== 'alive').map(({ node_id }) => node_id)
+  const problems = nodes
+    .filter(({ digest, mode }) => digest !== 'ab' && mode === 'full')
+    .map(({ node_id, full }) => ({ kind: full ? 'node_full' : 'node_syncing', severity: 'error', nodes: [node_id] }))
   const healthy = converged && missing.length === 0
-  return { converged, missing, healthy, lag_seconds: 0, warnings: [], reasons: [], node_id: 'a', nodes }
+  return { converged, missing, healthy, lag_seconds: 0, problems, node_id: 'a', nodes }
 }
 const sentence = (state: Cluster): string =>
   agreement(state)
@@ -52,7 +55,7 @@ describe('the sentence about the nodes', () => {
     ['Both nodes agree.', cluster({}, others.slice(1))],
     ['One node.', cluster({})],
     ['node-b does not answer.', cluster({}, [node({ name: 'node-b', state: 'dead' })])],
-    ['node-b is full and may miss agents.', cluster({}, [node({ name: 'node-b', digest: 'cd', full: true })])],
+    ['The cluster needs attention.', cluster({}, [node({ name: 'node-b', digest: 'cd', full: true })])],
     ['The nodes are catching up with each other.', cluster({}, [node({ name: 'node-b', digest: 'cd' })])],
   ]
   for (const [expected, state] of cases) test(expected, () => assert.equal(sentence(state), expected))
@@ -63,12 +66,12 @@ test('a node that is not ready is joining only while it has no data', () => {
   assert.equal(isJoining(cluster({ ready: false })), false)
 })
 
-test('a node is in sync if its digest equals that of this node', () => {
+test('a node is in sync unless a problem is about it', () => {
   const edge = node({ name: 'node-d', digest: 'ef', mode: 'edge' })
   const state = cluster({}, [node({ name: 'node-b', digest: 'cd' }), node({ name: 'node-c' }), edge])
   assert.deepEqual(
     state.nodes.map((one) => nodeState(one, state)),
-    ['in sync', 'catching up', 'in sync', 'edge node'],
+    ['in sync', 'syncing', 'in sync', 'edge node'],
   )
 })
 

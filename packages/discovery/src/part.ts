@@ -66,15 +66,12 @@ const openDns = async (host: DiscoveryHost, instances: InstanceIndex): Promise<D
     return started
   })
   const { policy } = registry.cluster
-  const warnIfClosed = (): void => {
-    if (
-      policy.current.readLimits.some(
-        ({ openNetworks, openViews }) => openNetworks.length === 0 || !openViews.includes('dns'),
-      )
+  registry.cluster.watchFor('dns_closed', () => {
+    const isClosed = policy.current.readLimits.some(
+      ({ openNetworks, openViews }) => openNetworks.length === 0 || !openViews.includes('dns'),
     )
-      log.warn('DNS refuses every query, because it has no tokens; set access.open_networks and access.open_views')
-  }
-  warnIfClosed()
-  policy.subscribe(warnIfClosed)
+    // A new node is closed until it has the policy.
+    return isClosed && policy.certainty === 'sure' ? '' : undefined
+  })
   return server
 }

@@ -156,7 +156,8 @@ test('an overloaded node answers 503 with Retry-After, but serves probes, pages 
   let [nowMs, searches] = [0, 0]
   const clock = { ...systemClock, monotonicMs: () => nowMs }
   const { gateway, registry } = await startGateway(t, {}, { clock })
-  const warn = t.mock.method(registry.cluster, 'warn')
+  const { overloaded } = registry.cluster.finders
+  assert.equal(overloaded(), undefined)
   const search = { method: 'GET', url: '/v1/search?q=x' } as const
   const authorization = 'Bearer read-only'
   // The tenth search takes two seconds. The others still wait when further requests arrive.
@@ -184,10 +185,9 @@ test('an overloaded node answers 503 with Retry-After, but serves probes, pages 
   )
   assert.equal(responses[0]?.headers['retry-after'], '5')
   assert.equal(responses[0]?.json().error, 'overloaded')
-  assert.deepEqual(
-    warn.mock.calls.map(({ arguments: [kind, , forMs] }) => [kind, forMs]),
-    [['overloaded', 300_000]],
-  )
+  assert.equal(overloaded(), 'it has rejected requests')
+  nowMs += 300_000
+  assert.equal(overloaded(), undefined)
 })
 
 test('requests whose bodies arrive together still run in turn', async (t) => {

@@ -28,7 +28,10 @@ export class LinkSet {
   }
 
   start(): void {
-    for (const link of this.#all) void link.follow()
+    for (const link of this.#all) {
+      this.#init.registry.cluster.watchFor('link_failing', () => link.problem && `${link.name} (${link.problem})`)
+      void link.follow()
+    }
   }
 
   stop(): void {

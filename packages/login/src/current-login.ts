@@ -31,6 +31,7 @@ export class CurrentLogin {
         : remoteHolders({ ...host, fullNodeUrls })
     this.#unsubscribe = registry.cluster.policy.subscribe(() => this.get())
     this.get()
+    registry.cluster.watchFor('issuer_failing', () => this.#failures().join(' and ') || undefined)
   }
 
   /** Returns undefined without an issuer. */
@@ -44,6 +45,15 @@ export class CurrentLogin {
   stop(): void {
     this.#unsubscribe()
     for (const issuer of this.#active?.issuers ?? []) issuer.stop()
+  }
+
+  #failures(): readonly string[] {
+    const used = this.#active?.issuers ?? []
+    return (this.#policy?.login.issuers ?? []).flatMap((wanted) => {
+      const issuer = used.find((one) => isSameIssuer(one.settings, wanted))
+      const problem = issuer === undefined ? 'it has no https:// URL, and this node has no keys_file' : issuer.problem
+      return problem === undefined ? [] : `${wanted.issuer} (${problem})`
+    })
   }
 
   /** An issuer that stays keeps its keys, so that a new policy locks nobody out while the provider is down. */

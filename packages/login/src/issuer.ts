@@ -39,6 +39,11 @@ export class Issuer {
     return this.#endpoints
   }
 
+  /** Why the last attempt to load the keys has failed. */
+  get problem(): string | undefined {
+    return this.#problem
+  }
+
   /** Loads the keys ahead of time, unless a caller asked for that a moment ago. Never rejects. */
   async refresh(): Promise<void> {
     if (this.#loading !== undefined) return this.#loading.done

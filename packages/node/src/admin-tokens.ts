@@ -97,6 +97,7 @@ export class AdminTokens implements TokenSource {
   readonly #file: string
   readonly #log: Log
   #version = ''
+  #isInvalid = false
   #holders: ReadonlyMap<string, Principal> = new Map()
 
   constructor(init: { readonly file: string; readonly log: Log }) {
@@ -112,10 +113,17 @@ export class AdminTokens implements TokenSource {
     return principal && ok(principal)
   }
 
+  /** Names the file from the first request that has found it invalid, until it is corrected. */
+  failure(): string | undefined {
+    if (this.#isInvalid) this.#refresh()
+    return this.#isInvalid ? `${this.#file}, and rejects the tokens in it` : undefined
+  }
+
   #refresh(): void {
     const version = versionOf(this.#file)
     if (version === this.#version) return
     this.#version = version
+    this.#isInvalid = false
     try {
       this.#holders = new Map(
         listTokens(this.#file).map(({ id, sha256, scope, note }) => [
@@ -125,6 +133,7 @@ export class AdminTokens implements TokenSource {
       )
     } catch (error) {
       this.#holders = new Map()
+      this.#isInvalid = true
       this.#log.error('invalid admin token file; rejecting all admin requests', { file: this.#file, error })
     }
   }

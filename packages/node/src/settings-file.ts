@@ -1,19 +1,21 @@
-/** Follows the settings file of a running node, so that its alert receivers change without a restart. */
+/** Follows the settings file of a running node, so that its alert receivers change without a restart, and any other change is a problem. */
 import { stat } from 'node:fs/promises'
 import { isatty } from 'node:tty'
 import { isDeepStrictEqual } from 'node:util'
-import { type Config, type LoadedConfig, propertyName, SETTINGS, type SettingKey, splitKey } from './config/index.ts'
+import {
+  type Config,
+  type LoadedConfig,
+  propertyName,
+  RELOADED_SETTINGS,
+  SETTINGS,
+  type SettingKey,
+  splitKey,
+} from './config/index.ts'
 import type { RunningNode } from './start.ts'
 
 const POLL_MS = 1_000
-const RELOADED: readonly SettingKey[] = [
-  'alerts.receivers',
-  'alerts.webhook_url',
-  'alerts.webhook_format',
-  'alerts.webhook_secret',
-]
 
-type Node = Pick<RunningNode, 'log' | 'reconfigure'>
+type Node = Pick<RunningNode, 'log' | 'reconfigure' | 'registry'>
 type Loaded = LoadedConfig & { readonly ok: true }
 
 export class SettingsFile {
@@ -24,12 +26,22 @@ export class SettingsFile {
   /** Versions of the file at the last check, and when it was last read. */
   #seen: string | undefined
   #read: string | undefined
+  #isInvalid = false
+  /** The changed settings that need a restart. */
+  #waiting: readonly SettingKey[] = []
+  /** For each changed setting that a variable or a flag overrides, the words that say so. */
+  #overruled: readonly string[] = []
 
   constructor(node: Node, atStart: Loaded, load: () => LoadedConfig) {
     this.#node = node
     this.#atStart = atStart
     this.#load = load
     this.#applied = atStart.config
+    const { cluster } = node.registry
+    // Every reader sees problems, and the reason could quote a line of the file.
+    cluster.watchFor('settings_invalid', () => (this.#isInvalid ? atStart.file : undefined))
+    cluster.watchFor('settings_ignored', () => this.#overruled.join(' and ') || undefined)
+    cluster.watchFor('restart_needed', () => this.#waiting.join(', ') || undefined)
   }
 
   /** Polls, because Kubernetes replaces a symbolic link, which `watch` does not follow. Returns a function that stops it. */
@@ -67,7 +79,9 @@ export class SettingsFile {
     this.#read = version
     try {
       await this.#reload(stats?.size === 0)
+      this.#isInvalid = false
     } catch (error) {
+      this.#isInvalid = true
       const reason = error instanceof Error ? error.message : String(error)
       this.#node.log.warn('settings not reloaded; keeping the previous ones', { file, reason })
     }
@@ -78,7 +92,7 @@ export class SettingsFile {
     const loaded = this.#load()
     if (!loaded.ok) throw new Error(loaded.problems.join(' '))
     const { config, file } = loaded
-    const changed = changedKeys(this.#applied, config).filter((key) => RELOADED.includes(key))
+    const changed = changedKeys(this.#applied, config).filter((key) => RELOADED_SETTINGS.includes(key))
     if (changed.length > 0) {
       // `command > FILE` leaves the file empty while the command runs, and after it has failed.
       if (isEmpty) throw new Error('the file is empty; to remove all settings, leave a comment in it')
@@ -86,8 +100,11 @@ export class SettingsFile {
       this.#applied = config
       log.info(`settings reloaded: ${changed.join(', ')}`, { file })
     }
-    const waiting = changedKeys(this.#atStart.config, config).filter((key) => !RELOADED.includes(key))
-    if (waiting.length > 0) log.warn(`changed settings need a restart: ${waiting.join(', ')}`, { file })
+    this.#overruled = [...loaded.inFile]
+      .filter(([key, raw]) => !isDeepStrictEqual(raw, this.#atStart.inFile.get(key)) && loaded.overridden.has(key))
+      .map(([key]) => `${loaded.sources.get(key)} overrules ${key}`)
+    this.#waiting = changedKeys(this.#atStart.config, config).filter((key) => !RELOADED_SETTINGS.includes(key))
+    if (this.#waiting.length > 0) log.warn(`changed settings need a restart: ${this.#waiting.join(', ')}`, { file })
   }
 }
 

@@ -38,6 +38,7 @@ import { meshSettings, runtimeSettings } from './part-settings.ts'
 import { ThreadVerifier } from './signatures/thread-verifier.ts'
 import { type Stage, StartError, startError } from './start-error.ts'
 import {
+  Delays,
   measureEventLoopLag,
   PinoLog,
   PromMetrics,
@@ -145,7 +146,8 @@ const compose = async (
   const clock = new SystemClock()
   const metrics = new PromMetrics()
   const common = { clock, random: new SystemRandom(), verifier: openVerifier(adapters, log, stack), log, metrics }
-  stack.push('event loop monitor', measureEventLoopLag({ clock, metrics }))
+  const delays = new Delays(clock)
+  stack.push('event loop monitor', measureEventLoopLag({ clock, metrics, onLag: (lagMs) => delays.note(lagMs) }))
   stack.push('heap monitor', paceGarbageCollection())
 
   at('data directory')
@@ -197,11 +199,14 @@ const compose = async (
   at('modules')
   const { registry } = runtime
   await takeDecisions(invitation, membership, registry.cluster, log)
+  registry.cluster.watchFor('overloaded', () => delays.overload())
   const ownToken = new OwnToken({ config, nodeId: key.nodeId, log, stack })
+  const adminTokens = new AdminTokens({ file: adminTokenFile(config), log })
+  registry.cluster.watchFor('file_unusable', () => adminTokens.failure())
   const sources: readonly TokenSource[] = [
     clusterTokens(registry.cluster, clock),
     ownToken,
-    new AdminTokens({ file: adminTokenFile(config), log }),
+    adminTokens,
     { check: (token) => parts.ports.login?.tokens.check(token) },
   ]
   const host = {

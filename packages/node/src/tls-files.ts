@@ -11,19 +11,21 @@ import { decodeText, readInputFile } from '@rollcall/identity/node'
 import type { Config } from './config/index.ts'
 
 type Files = Pick<Config['http'], 'tlsCertificateFile' | 'tlsKeyFile'>
-type Content = Pick<TlsSource, 'spkiFingerprint' | 'credentials'>
+type Content = Pick<TlsFiles, 'spkiFingerprint' | 'credentials' | 'validity'>
 
 /**
  * Reads the configured files. Returns undefined if there are none. @throws Error if a file is invalid, or if the key is
  * not that of the certificate.
  */
-export const openTls = (http: Files, log: Log): TlsSource | undefined => {
+export const openTls = (http: Files, log: Log): TlsFiles | undefined => {
   if (http.tlsCertificateFile !== '') return new TlsFiles(http, log)
   if (http.tlsKeyFile !== '') throw new Error('http.tls_key_file needs the certificate of this key')
   return undefined
 }
 
-class TlsFiles implements TlsSource {
+export class TlsFiles implements TlsSource {
+  /** Names the renewed files while they cannot be used. */
+  failure: string | undefined
   readonly #files: Files
   readonly #log: Log
   #current: Content
@@ -42,6 +44,10 @@ class TlsFiles implements TlsSource {
     return this.#current.credentials
   }
 
+  get validity(): { readonly fromMs: number; readonly toMs: number } {
+    return this.#current.validity
+  }
+
   onRenewed(listener: () => void): () => void {
     const file = this.#files.tlsCertificateFile
     const reload = (): void => {
@@ -50,8 +56,10 @@ class TlsFiles implements TlsSource {
       } catch (error) {
         // The other file may follow in a moment.
         this.#log.warn('invalid TLS certificate or key; keeping the previous one', { file, error })
+        this.failure = `the new TLS certificate ${file} or its key, and keeps the previous one`
         return
       }
+      this.failure = undefined
       this.#log.info('TLS certificate reloaded', { file })
       listener()
     }
@@ -70,14 +78,15 @@ const readPem = (path: string): string => decodeText(readInputFile(path), { fata
 const read = ({ tlsCertificateFile, tlsKeyFile }: Files): Content => {
   const cert = readPem(tlsCertificateFile)
   const spkiFingerprint = parsed(tlsCertificateFile, 'a certificate', () => spkiFingerprintOf(cert))
-  if (tlsKeyFile === '') return { spkiFingerprint, credentials: undefined }
+  const certificate = new X509Certificate(cert)
+  const validity = { fromMs: certificate.validFromDate.getTime(), toMs: certificate.validToDate.getTime() }
+  if (tlsKeyFile === '') return { spkiFingerprint, validity, credentials: undefined }
   const credentials = { cert, key: readPem(tlsKeyFile) }
   const key = parsed(tlsKeyFile, 'a private key without a password', () => createPrivateKey(credentials.key))
-  if (!new X509Certificate(cert).checkPrivateKey(key))
-    throw new Error(`${tlsKeyFile} is not the key of ${tlsCertificateFile}`)
+  if (!certificate.checkPrivateKey(key)) throw new Error(`${tlsKeyFile} is not the key of ${tlsCertificateFile}`)
   // Parses the rest of the chain.
   createSecureContext(credentials)
-  return { spkiFingerprint, credentials }
+  return { spkiFingerprint, validity, credentials }
 }
 
 /** @throws Error that names the file, because the errors of OpenSSL do not. */

@@ -50,7 +50,7 @@ test('P4, S3c: a node whose store fails applies revocations in memory, and its p
     await cluster.pass(6_000)
     assert.deepEqual(await verdictsAt(b), ['unauthenticated', 'unauthenticated', 'ok'])
     assert.deepEqual(
-      [isReadyAtPeer(), a.cluster().healthy, a.cluster().reasons],
+      [isReadyAtPeer(), a.cluster().healthy, a.cluster().reasons.map((text) => text.split(',')[0])],
       [false, false, ['node-1 cannot use its store']],
     )
 

@@ -27,7 +27,8 @@ const setUp = () => {
   const note = (message, fields) => lines.push(`${message} ${JSON.stringify(fields)}`)
   const reconfigure = async ({ alerts }) => applied.push(alerts.receivers.map(({ name }) => name).join())
   const load = () => loadConfig({ config }, {})
-  const file = new SettingsFile({ log: { info: note, warn: note }, reconfigure }, load(), load)
+  const registry = { cluster: { watchFor: () => undefined } }
+  const file = new SettingsFile({ log: { info: note, warn: note }, reconfigure, registry }, load(), load)
   const save = async (text, checks = 3) => {
     replace(text)
     for (let count = 0; count < checks; count++) await file.check()

@@ -34,6 +34,20 @@ export type Feature = (typeof FEATURE_NAMES)[number]
 /** An earlier release lacks these, so their first use waits until all members have them. */
 export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens', 'lasting_tasks', 'failing']
 
+/** Something that is wrong with the cluster (S6). It carries its own words, so a node can show a kind that it does not know. */
+export interface Problem {
+  readonly kind: string
+  /** An error makes the cluster unhealthy, and a warning does not. */
+  readonly severity: 'error' | 'warning'
+  /** The same at all nodes, and for as long as the problem lasts. */
+  readonly key: string
+  /** The members that it is about. Empty if it is about the cluster as a whole. */
+  readonly nodes: readonly NodeId[]
+  readonly text: string
+  readonly remedy: string
+  readonly sinceMs: number
+}
+
 export interface Report {
   /** Number of the process, as in its status. */
   readonly run: number
@@ -81,12 +95,22 @@ export interface Report {
   readonly access: readonly (readonly [name: string, fingerprint: number])[]
   /** Addresses that the node has lately refused for lack of a token. */
   readonly tokenless: readonly string[]
+  /** The problems that only this node can know of, the errors first (S6). */
+  readonly problems: readonly Problem[]
+  /** Members whose entries have differed from those of the node for longer than an exchange takes (S3). */
+  readonly withOtherEntries: readonly NodeId[]
+  /** The same for rules and decisions. */
+  readonly withOtherRules: readonly NodeId[]
 }
 
 export const REPORT_BYTES_MAX: number = 128 * 1024
 export const REPORT_ADDRESSES_MAX = 20
+export const REPORT_PROBLEMS_MAX = 24
+export const PROBLEM_CHARS_MAX = 500
 const ITEMS_MAX = 256
 const NAME_CHARS_MAX = 64
+/** A `Date` cannot show a later time. */
+const LATEST_DATE_MS = 8.64e15
 
 interface Item<T> {
   /** Value if a report lacks the item. */
@@ -113,6 +137,34 @@ const settings: Item<Report['settings']> = {
     reader.list(name, ITEMS_MAX, (items) =>
       items.nested('setting', (pair) => [pair.text('name', NAME_CHARS_MAX), pair.uint('value')] as const),
     ),
+}
+
+const readProblem = (reader: Reader): Problem => {
+  const problem: Problem = {
+    kind: reader.text('kind', NAME_CHARS_MAX),
+    severity: flag.read(reader, 'isError') ? 'error' : 'warning',
+    key: reader.text('key', PROBLEM_CHARS_MAX),
+    nodes: nodes.read(reader, 'nodes'),
+    text: reader.text('text', PROBLEM_CHARS_MAX),
+    remedy: reader.text('remedy', PROBLEM_CHARS_MAX),
+    sinceMs: reader.uint('since', LATEST_DATE_MS),
+  }
+  reader.skipRest()
+  return problem
+}
+const problems: Item<readonly Problem[]> = {
+  absent: [],
+  layout: (all) =>
+    all.map((one) => [
+      one.kind,
+      Number(one.severity === 'error'),
+      one.key,
+      one.nodes,
+      one.text,
+      one.remedy,
+      one.sinceMs,
+    ]),
+  read: (reader, name) => reader.list(name, REPORT_PROBLEMS_MAX, (items) => items.nested('problem', readProblem)),
 }
 
 /** The keys are the names of the items on the wire. Append only. */
@@ -149,6 +201,9 @@ const ITEMS: { readonly [K in keyof Report]: Item<Report[K]> } = {
     read: (reader, name) => reader.list(name, REPORT_ADDRESSES_MAX, (items) => items.text('address', NAME_CHARS_MAX)),
   },
   unconnected: nodes,
+  problems,
+  withOtherEntries: nodes,
+  withOtherRules: nodes,
 }
 const NAMES = Object.keys(ITEMS) as readonly (keyof Report)[]
 

@@ -42,8 +42,8 @@ import { Loop } from './engine/loop.ts'
 import { Observer } from './engine/observer.ts'
 import { restoreState } from './engine/recovery.ts'
 import { Timers } from './engine/timers.ts'
+import { ClusterHealth } from './problems/cluster-health.ts'
 import { CONNECT_MS } from './replication/catch-up.ts'
-import { ClusterHealth } from './replication/cluster-health.ts'
 import { fullNodeUrls } from './replication/full-nodes.ts'
 import { Membership } from './replication/membership.ts'
 import { Peers } from './replication/peers.ts'
@@ -204,6 +204,8 @@ class NodeRuntime implements Runtime {
       ...init,
       tokenUse,
       tokenless,
+      observations: () => this.#health.observations(),
+      onRemovedNode: (node) => this.#health.own.noteRemovedNode(node),
       ...internals,
       signatures,
       membership,
@@ -240,8 +242,15 @@ class NodeRuntime implements Runtime {
       periods: (id, sinceMs) => this.#uptime.periods(id, sinceMs),
       summary: (id) => this.#uptime.summary(id),
     }
-    const { agreement, dormant } = this.#peers
-    this.#health = new ClusterHealth({ ...init, tokenUse, tokenless, state, agreement, dormant, ownProblem })
+    this.#health = new ClusterHealth({
+      ...init,
+      state,
+      tokenUse,
+      tokenless,
+      peers: this.#peers,
+      whyNotReady: () => ownProblem() ?? this.#readiness.forwardProblem() ?? this.#readiness.handoverProblem(),
+      storeFailure: () => this.#loop.failing,
+    })
     const { answerTimeoutMs } = settings
     this.#engine = new EngineClient({ ...init, state, loop: this.#loop, readiness: this.#readiness, answerTimeoutMs })
     const { fetcher } = this.#peers

@@ -166,7 +166,7 @@ for (const [one, other] of [
       for (const node of cluster.nodes) {
         const { converged, whole, healthy, reasons } = node.cluster()
         assert.deepEqual({ converged, whole, healthy }, { converged: true, whole: true, healthy: false })
-        assert.match(reasons[0], new RegExp(`^node-${one} and node-${other} are not connected.*set node.address`))
+        assert.match(reasons[0], new RegExp(`^node-${one} and node-${other} are not connected, and look for`))
         assert.equal(reasons.filter((reason) => reason.includes('are not connected')).length, 1)
       }
       cluster.network.reconnect(...pair)
@@ -203,7 +203,7 @@ test('S3b: steady writes do not hide an entry that one node rejects', () =>
       await cluster.pass(200)
     }
     for (const view of [node.cluster(), other.cluster()]) {
-      assert.match(view.reasons.join(), /^the digest of node-. differs$/)
+      assert.match(view.reasons.join(), /^the registrations at node-0 and node-1 differ from those at other nodes$/)
       assert.ok(view.lagMs > 15_000)
     }
   }))
@@ -228,7 +228,7 @@ test('C9: nodes with different thresholds both report the setting', () =>
     other.settings = { thresholdMs: 400_000 }
     await cluster.until(other.start())
     await cluster.pass(6_000)
-    const text = 'heartbeat.inactive_threshold_seconds is 400 on node-1 and 300 on node-0'
+    const text = 'heartbeat.inactive_threshold_seconds is 300 on node-0, and 400 on node-1'
     assert.match(warningsOf(cluster.node(0)), new RegExp(`^settings_differ: ${text};`))
     for (const node of cluster.nodes) {
       assert.equal(node.warned.filter((line) => line.includes('inactive_threshold_seconds')).length, 1)
@@ -242,7 +242,7 @@ test('C9: two nodes whose clocks differ both warn', () =>
     cluster.node(1).clock.stepWall(600_000)
     await cluster.pass(6_000)
     assert.match(warningsOf(cluster.node(0)), /^clock_differs: the clock of node-1 is 600 s ahead of that of node-0/)
-    assert.match(warningsOf(cluster.node(1)), /^clock_differs: the clock of node-0 is 600 s behind that of node-1/)
+    assert.match(warningsOf(cluster.node(1)), /^clock_differs: the clock of node-1 is 600 s ahead of that of node-0/)
   }))
 
 test('C8: two processes with one key are reported by their peer and by themselves, and a restart is not', () =>

@@ -159,7 +159,7 @@ test('Divergence between nodes, S3: while nodes differ, an API call and a metric
     assert.notDeepEqual(await a.found('weather', 'any'), await b.found('weather', 'any'))
     for (const node of cluster.nodes) {
       assert.equal(node.cluster().converged, false)
-      assert.match(node.cluster().reasons.join(), /the digest of node-\d differs/)
+      assert.match(node.cluster().reasons.join(), /the registrations at .*node-\d differ/)
     }
     assert.deepEqual(converged(), [0, 0, 0])
     cluster.network.heal()
@@ -196,10 +196,12 @@ test('S3: if changes do not arrive, the nodes are exchanging them at first, and 
     node.state.inherited.ends = () => true
     await cluster.node(1).register(new Agent(2))
     await cluster.pass(statusIntervalMs)
-    assert.match(node.cluster().reasons.join(), /^exchanging/)
+    assert.match(node.cluster().reasons.join(), /^node-1 is exchanging/)
     assert.equal(node.metrics.gauged('peers_diverged'), 0)
     await cluster.pass(3 * statusIntervalMs)
-    assert.deepEqual(node.cluster().reasons, ['the digest of node-1 differs'])
+    assert.deepEqual(node.cluster().reasons, [
+      'the registrations at node-0 and node-1 differ from those at other nodes',
+    ])
     await cluster.pass(statusIntervalMs)
     assert.equal(node.metrics.gauged('peers_diverged'), 1)
   })

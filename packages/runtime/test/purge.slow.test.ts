@@ -141,7 +141,7 @@ test('T6: a new node receives the dormant tombstones in the background, and equa
         await cluster.pass(50)
         const { converged, reasons } = wiped.cluster()
         if (converged) assert.equal(wiped.state.dormant.total.count, 530)
-        wasReported ||= reasons.includes('this node is still fetching the records of old removals')
+        wasReported ||= reasons.some((reason) => reason.endsWith('is still fetching the records of old removals'))
       }
       assert.ok(wasReported && node.cluster().converged)
       assert.deepEqual([wiped.state.dormant.total, wiped.state.entities.size], [node.state.dormant.total, 0])

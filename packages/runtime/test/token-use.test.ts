@@ -7,14 +7,14 @@ const DAY_MS = 86_400_000
 
 const setUp = () => {
   const [decisions, time] = [new Decisions(), { ms: 0 }]
-  const use = new TokenUse({ state: { decisions, self: 'node' }, clock: { wallMs: () => time.ms } })
+  const use = new TokenUse({ state: { decisions, members: { reporting: () => [] } }, clock: { wallMs: () => time.ms } })
   const mint = (number, days) => {
     const sha256 = String(number).padStart(12, '0').padEnd(64, 'f')
     const grant = { sha256, scopes: [], teams: [], expiresAtMs: days && days * DAY_MS, note: 'laptop' }
     decisions.add({ id: sha256, kind: 'grant', subjects: [], issuedAtMs: 0, grant })
     return decisions.tokens.find(sha256)
   }
-  return { decisions, time, use, mint, texts: () => use.warnings().map(({ text }) => text) }
+  return { decisions, time, use, mint, texts: () => use.findings().map(({ detail }) => detail) }
 }
 
 test('a token gets a warning in its last two weeks, while it is in use and not revoked', () => {
@@ -26,9 +26,7 @@ test('a token gets a warning in its last two weeks, while it is in use and not r
     return texts()
   }
   assert.deepEqual(textsOn(75), [])
-  assert.deepEqual(textsOn(77), [
-    'the token 000000000001 is in use and expires at 1970-04-01T00:00:00.000Z; replace it, then revoke it',
-  ])
+  assert.deepEqual(textsOn(77), ['the token 000000000001 is in use and expires at 1970-04-01T00:00:00.000Z'])
   time.ms += 2 * DAY_MS
   assert.deepEqual(texts(), [])
   assert.equal(textsOn(80).length, 1)
@@ -51,5 +49,5 @@ test('the 4,000th token brings a warning', () => {
   for (let number = 1; number < 4_000; number++) mint(number)
   assert.deepEqual(texts(), [])
   mint(4_000)
-  assert.match(texts()[0], /has minted 4000 of the 5000 tokens/)
+  assert.match(texts()[0], /^4000 of the 5000$/)
 })

@@ -124,7 +124,10 @@ const stepsOf = (
   const { settings } = file
   const widensSettings = ofSettings.some(({ widens }) => widens)
   const widensRules = present.rules.differences.some(({ widens }) => widens)
-  const signsSettings = ofSettings.length > 0 || present.applied !== 1
+  const changesApproval = file.needsApproval !== undefined && file.needsApproval !== present.needsApproval
+  const changesRest = present.rules.has_more || changesApproval || newTeams.length + removedTeams.length > 0
+  // The signed settings date the policy and raise the alert `key.used`, so any change signs them, even if they stay the same.
+  const signsSettings = ofSettings.length > 0 || present.applied !== 1 || changesRest
   const steps: Step[] = []
   if (file.needsApproval === true && !present.needsApproval) steps.push({ kind: 'approval', isRequired: true })
   if (present.rules.has_more) steps.push({ kind: 'rules', mayWiden: false })

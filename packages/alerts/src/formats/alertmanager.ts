@@ -23,8 +23,12 @@ const NAMES: Readonly<Record<string, string>> = {
   'access.differs': 'RollcallAccessDiffers',
   'token.expiring': 'RollcallTokenExpiring',
   'key.used': 'RollcallKeyUsed',
+  'cluster.problem': 'RollcallProblem',
   test: 'RollcallTest',
 }
+
+const isCritical = (event: AlertEvent): boolean =>
+  event.severity === 'error' || (typeOf(event).endsWith('.down') && event.type !== 'entity.down')
 
 /** Returns the events whose alerts fire, or have just ended. */
 const firingIn = (ledger: Ledger, nowMs: number): AlertEvent[] =>
@@ -52,7 +56,8 @@ const bodyOf = ({ events }: Message, { ledger, isWanted, nowMs, nodeUrl }: Rende
         // No label names the sender or a reason, because different labels would be different alerts.
         labels: {
           alertname: NAMES[type],
-          severity: type.endsWith('.down') && type !== 'entity.down' ? 'critical' : 'warning',
+          severity: isCritical(event) ? 'critical' : 'warning',
+          kind: type === 'cluster.problem' ? event.reason : undefined,
           subject: event.subject,
           name: event.name,
           service_id: event.serviceId,

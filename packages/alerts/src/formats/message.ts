@@ -22,17 +22,23 @@ const EMPTY: Readonly<Record<string, string>> = {
   revoked: 'the secret of its last instance was revoked',
 }
 
+const NODE_CAUSES: Readonly<Record<string, string>> = {
+  store_failed: ': it cannot use its store',
+  not_returned: ': it was stopped as planned, and has not returned',
+}
+
 const PAGES: Readonly<Record<string, string>> = {
   'node.down': '/nodes',
   'watcher.down': '/nodes',
   'access.differs': '/nodes',
   'token.expiring': '/teams',
   'key.used': '/nodes',
+  'cluster.problem': '/nodes',
 }
 
 /** Returns the page that tells more. */
-export const linkOf = ({ type, serviceId }: AlertEvent, nodeUrl: string): string | undefined => {
-  const path = serviceId === undefined ? (PAGES[type] ?? '/') : `/services/${serviceId}`
+export const linkOf = ({ type, ends, serviceId }: AlertEvent, nodeUrl: string): string | undefined => {
+  const path = serviceId === undefined ? (PAGES[ends ?? type] ?? '/') : `/services/${serviceId}`
   return nodeUrl === '' ? undefined : nodeUrl.replace(/\/$/, '') + path
 }
 
@@ -53,6 +59,7 @@ export const sentenceOf = (event: AlertEvent): string => {
   const ofInstance = (what: string): string => `${name} ${total > 1 ? `has an instance that ${what}` : what}`
   const left = total > 1 ? `; ${healthy} of ${total} healthy` : ''
   const why = cause === undefined ? '' : `; the last failure: ${cause}`
+  const remedy = event.remedy === undefined ? '' : `. ${event.remedy}`
   const further = total > 1 ? ` and ${total - 1} more service${total === 2 ? '' : 's'}` : ''
   const sentences: Readonly<Record<string, string>> = {
     'entity.down': `${ofInstance(`is down: ${cause ?? 'it failed'}`)}${where}${left}`,
@@ -62,14 +69,16 @@ export const sentenceOf = (event: AlertEvent): string => {
     'service.stopped': `Service ${name} is stopped: ${EMPTY[reason]}`,
     'service.up': `Service ${name} is up again: ${healthy} healthy`,
     'tools.changed': `${serviceId === subject ? `Service ${name}` : name} has changed its tools${toolsIn(event)}`,
-    'node.down': `Node ${name} is down${reason === 'store_failed' ? ': it cannot use its store' : ''}`,
+    'node.down': `Node ${name} is down${NODE_CAUSES[reason] ?? ''}`,
     'watcher.down': `Watcher ${name} is down: ${cause ?? 'it was stopped'}; ${unobservedIn(event)}`,
-    'calls.down': `No call passes to ${name}${further}: ${cause}. ${event.remedy}`,
+    'calls.down': `No call passes to ${name}${further}: ${cause}${remedy}`,
     'calls.up': `Calls pass to ${name}${further} again`,
     'approval.waiting': `Service ${name} has new or changed definitions that wait for an admin: ${cause}. \`rollcall service approve ${name}\` shows the difference`,
-    'access.differs': `The nodes control access differently: ${cause}`,
-    'token.expiring': `The ${name}${event.handle ? ` of the team ${event.handle}` : ''} is in use, and ${cause}. ${event.remedy}`,
-    'key.used': `The cluster ${cause}. ${event.remedy}`,
+    'access.differs': `The nodes control access differently: ${cause}${remedy}`,
+    'token.expiring': `The ${name}${event.handle ? ` of the team ${event.handle}` : ''} is in use, and ${cause}${remedy}`,
+    'key.used': `The cluster ${cause}${remedy}`,
+    'cluster.problem': `The cluster has ${event.severity === 'error' ? 'an error' : 'a warning'}: ${cause}${remedy}`,
+    ...(event.ends && { 'alert.ended': `This alert has ended: ${cause}` }),
     test: `Test of alerts from node ${name}`,
   }
   return maskControls(sentences[typeOf(event)] ?? `The alert about ${name} has ended`)

@@ -27,8 +27,9 @@ type Listener = (key: string, row: Row | undefined) => void
 const chainKey = (subject: string, isTools: boolean): string => (isTools ? `${subject} tools` : subject)
 const chainKeyOf = ({ subject, type }: AlertEvent): string => chainKey(subject, type === 'tools.changed')
 
-/** A watcher and a node are muted under their own ids. */
-const mutedAs = ({ serviceId, subject }: AlertEvent): string => serviceId ?? subject
+/** A watcher and a node are muted under their own ids, and with a node the problems that are only about it. */
+const mutedAs = ({ serviceId, subject, nodes }: AlertEvent): string =>
+  serviceId ?? (nodes?.length === 1 ? nodes[0] : undefined) ?? subject
 
 export const byTime = (a: AlertEvent | Delivery, b: AlertEvent | Delivery): number =>
   a.atMs - b.atMs || compareText(a.id, b.id)

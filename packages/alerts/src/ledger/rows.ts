@@ -18,7 +18,7 @@ const Names = Type.Array(Text)
 const EventRow = Type.Object({
   kind: Type.Literal('event'),
   id: Id,
-  /** An `AlertType`, or one that no receiver gets: `closed` ends an alert without a recovery, `left` excuses a node, and `known` an old use of the key. */
+  /** An `AlertType`, or one of these: `closed` ends an alert without a recovery, `left` excuses a node, and `known` an old use of the key. */
   type: Type.String({ maxLength: 64 }),
   /** Id of an entity, a service, a watcher or a node. For calls, `calls:` and the id of a service or a tunnel; for approvals, `approval:` and that of a service. */
   subject: Id,
@@ -28,6 +28,11 @@ const EventRow = Type.Object({
   /** The reason in the words of the check. */
   cause: Type.Optional(Text),
   remedy: Type.Optional(Text),
+  /** Of a problem of the cluster: its severity, and the members that it is about. Its kind is the `reason`. */
+  severity: Type.Optional(Text),
+  nodes: Type.Optional(Type.Array(Id, { maxItems: LIMITS.membersMax + 1 })),
+  /** Of the end of an alert: the type of that alert. */
+  ends: Type.Optional(Text),
   address: Type.Optional(Text),
   container: Type.Optional(Text),
   /** Estimated time of the failure. */

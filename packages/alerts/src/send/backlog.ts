@@ -1,7 +1,7 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 
 import type { Clock } from '@rollcall/core'
-import { ALERT_TYPES, isOpen, typeOf } from '../event-types.ts'
+import { ALERT_TYPES, isEnd, isOpen, typeOf } from '../event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, isSettled, keyOf, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
@@ -95,17 +95,20 @@ export class Backlog {
     const told = outage.filter((one) => this.hasSent(one))
     const isMuted = ledger.isMuted(event, this.#clock.wallMs())
     // A receiver that keeps states needs the end of each alert that it has, whatever the filter says.
-    const isEnd =
+    const endsState =
       FORMATS[receiver.format].firingIn !== undefined && told.some((one) => wants(receiver, typeOf(one), one))
-    if (isEnd && !(isOpen(event) && (isMuted || !this.#isNews(event)))) return 'send'
-    if (!SENT_TYPES.has(event.type)) return 'skip'
-    if (event.type.endsWith('.up')) {
+    if (endsState && !(isOpen(event) && (isMuted || !this.#isNews(event)))) return 'send'
+    const type = typeOf(event)
+    if (!SENT_TYPES.has(type)) return 'skip'
+    if (isEnd(event)) {
+      // A node of an earlier release sends no `alert.ended`, and may since have sent the next outage.
+      if (type === 'alert.ended' && chain.slice(at + 1).some((later) => this.hasSent(later))) return 'skip'
       const isKnown = (one: AlertEvent): boolean => told.includes(one) || this.#isNews(one)
-      if (!outage.some((one) => isKnown(one) && wants(receiver, event.type, one))) return 'skip'
+      if (!outage.some((one) => isKnown(one) && wants(receiver, type, one))) return 'skip'
       return isMuted && told.length === 0 ? 'hold' : 'send'
     }
     // Two nodes can report one change with different evidence.
-    const [previous, type] = [chain[at - 1], typeOf(event)]
+    const previous = chain[at - 1]
     const isTwin = previous !== undefined && typeOf(previous) === type && previous.toolsHash === event.toolsHash
     if (isTwin || !this.#isNews(event) || !wants(receiver, type, event)) return 'skip'
     return isMuted ? 'hold' : 'send'

@@ -26,6 +26,8 @@ export class Sender {
   readonly backlog: Backlog
   /** The receiver answered that it is gone. This node leaves it alone until a restart or a successful test. */
   isDisabled = false
+  /** Why the last request of this node has failed. It ends when any node delivers a message. */
+  failure: string | undefined
   sending: Promise<void> | undefined
   readonly #init: AlertsInit
   readonly #ledger: Ledger
@@ -45,6 +47,10 @@ export class Sender {
     this.#ledger = of.ledger
     this.#share = of.share
     this.backlog = new Backlog(() => this.receiver, of.ledger, init.clock)
+    of.ledger.subscribe((_, row) => {
+      const isDelivered = row?.kind === 'delivery' && row.receiver === this.receiver.id && row.state === 'delivered'
+      if (isDelivered && !this.isDisabled) this.failure = undefined
+    })
   }
 
   /** @param turns the nodes that can send to this receiver */
@@ -138,6 +144,7 @@ export class Sender {
   #record(delivery: Delivery): void {
     const { log, metrics } = this.#init
     const { id, receiverName: receiver, state, attempts, error, eventIds } = delivery
+    this.failure = error
     this.#ledger.merge(delivery)
     this.#share()
     metrics.count('alert_attempts_total', { receiver, outcome: state })
@@ -157,6 +164,7 @@ export class Sender {
       const message = { id: '', events: events.slice(at, at + MESSAGE_EVENTS_MAX), isShort: false }
       void this.#post(this.#render(message)).then((answer) => {
         const error = problemOf(answer)
+        this.failure = error
         if (error !== undefined) log.warn('repeating alerts failed', { receiver: this.receiver.name, error })
       })
     }

@@ -8,6 +8,8 @@ import {
 } from '@rollcall/core'
 import { safeUrl } from '@rollcall/http'
 import { cutText, type EntityRecord, ID_LABEL, type ServiceId } from '@rollcall/protocol'
+import { isOpen, typeOf } from '../event-types.ts'
+import { sentenceOf } from '../formats/message.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { type AlertEvent, TEXT_CHARS_MAX } from '../ledger/rows.ts'
@@ -68,7 +70,10 @@ export const NAME_CHARS_MAX = 200
 export const recoveryMs = ({ ledger, upAfterMs, clock }: Scene, subject: string): number => {
   const recent = ledger.chain(subject).filter(({ atMs }) => atMs > clock.wallMs() - FLAPS_WITHIN_MS)
   const recoveries = recent.filter(
-    ({ type }, at) => type.endsWith('.up') || (type === 'service.degraded' && recent[at - 1]?.type === 'service.down'),
+    ({ type, ends }, at) =>
+      type.endsWith('.up') ||
+      ends === 'cluster.problem' ||
+      (type === 'service.degraded' && recent[at - 1]?.type === 'service.down'),
   )
   return upAfterMs * 2 ** Math.min(recoveries.length, DOUBLINGS_MAX)
 }
@@ -116,10 +121,17 @@ export const describeEntity = (scene: Scene, record: EntityRecord): Description 
   }
 }
 
-/** Returns a finding that ends an alert whose subject is gone. */
+/** Returns a finding that ends an alert whose subject is gone, or has no event for a recovery. */
 export const closing = (open: AlertEvent, holdMs: number, lastBeatMs = open.lastBeatMs): Finding => ({
   type: 'closed',
   holdMs,
   evidence: [open.id],
-  describe: () => ({ name: open.name, ...(lastBeatMs !== undefined && { lastBeatMs }) }),
+  describe: () => ({ ...describeEnd(open), ...(lastBeatMs !== undefined && { lastBeatMs }) }),
 })
+
+/** Quotes the alert, so that its end makes sense to a person who has not seen its start. */
+export const describeEnd = ({ remedy: _, ...open }: AlertEvent): Description =>
+  isOpen(open) ? { name: open.name, ends: typeOf(open), cause: fitted(sentenceOf(open)) } : { name: open.name }
+
+/** A row counts UTF-16 units, and `cutText` code points. */
+export const fitted = (text: string): string => cutText(text, TEXT_CHARS_MAX / 2)

@@ -4,12 +4,11 @@
  */
 import { type EntityVitals, isUp, type RegistryEvent, serviceIdOfEntity } from '@rollcall/core'
 import { type EntityId, isServiceId, isWatcher, type NodeId, parseEntryId } from '@rollcall/protocol'
-import { isAboutAccess, KEY_PREFIX } from '../event-types.ts'
+import { ACCESS_SUBJECT, KEY_PREFIX, PROBLEM_PREFIX, TOKEN_PREFIX } from '../event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
-import { AccessRisks } from './access.ts'
 import { APPROVAL_PREFIX, AwaitedApprovals } from './approvals.ts'
 import { CALLS_PREFIX, CallFaults } from './calls.ts'
 import { Conditions } from './conditions.ts'
@@ -17,7 +16,9 @@ import { judgeEntity } from './entities.ts'
 import type { Finding, Scene, Verdict } from './finding.ts'
 import { KeyUses } from './key-uses.ts'
 import { judgeNode } from './nodes.ts'
+import { ClusterProblems } from './problems.ts'
 import { judgeService, type Loss, lossOf } from './services.ts'
+import { ExpiringTokens } from './tokens.ts'
 import { ToolNames } from './tool-names.ts'
 import { judgeTools } from './tools.ts'
 import { judgeWatcher } from './watchers.ts'
@@ -32,7 +33,7 @@ const RECONNECT_MS = 60_000
 
 interface Watched {
   readonly subject: string
-  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval' | 'access' | 'key'
+  readonly about: 'entity' | 'service' | 'node' | 'tools' | 'calls' | 'approval' | 'problem' | 'token' | 'key'
   /** The finding, the event that it follows, and the monotonic times since which it exists and is due. */
   open?: { finding: Finding; readonly after: string | undefined; readonly seenMs: number; dueMs?: number } | undefined
   /** Of a service: its last instance that left the registry. */
@@ -55,7 +56,8 @@ export class Watcher {
   readonly #toolNames: ToolNames
   readonly #calls: CallFaults
   readonly #approvals: AwaitedApprovals
-  readonly #access: AccessRisks
+  readonly #problems: ClusterProblems
+  readonly #tokens: ExpiringTokens
   readonly #keyUses: KeyUses
   /** In the order in which they are judged next. */
   readonly #watched = new Map<string, Watched>()
@@ -69,7 +71,8 @@ export class Watcher {
     this.#toolNames = new ToolNames(init)
     this.#calls = new CallFaults(init)
     this.#approvals = new AwaitedApprovals(init)
-    this.#access = new AccessRisks(init)
+    this.#problems = new ClusterProblems(init)
+    this.#tokens = new ExpiringTokens(init)
     this.#keyUses = new KeyUses(init, ledger)
     this.#scan = init.registry.vitals.ids()
     ledger.subscribe((_, row) => row?.kind === 'event' && this.#onLedger(row))
@@ -121,7 +124,8 @@ export class Watcher {
     for (const id of registry.vitals.members()) this.#watch(id, 'node')
     for (const subject of this.#calls.read()) this.#watch(subject, 'calls')
     for (const subject of this.#approvals.read()) this.#watch(subject, 'approval')
-    for (const subject of this.#access.read()) this.#watch(subject, 'access')
+    for (const subject of this.#problems.read()) this.#watch(subject, 'problem')
+    for (const subject of this.#tokens.read()) this.#watch(subject, 'token')
     for (const subject of this.#keyUses.read(turn !== undefined)) this.#watch(subject, 'key')
     let left = Math.min(JUDGED_MAX, this.#watched.size)
     for (const [key, watched] of this.#watched) {
@@ -152,7 +156,8 @@ export class Watcher {
     else if (subject.startsWith(CALLS_PREFIX)) this.#watch(subject, 'calls')
     else if (subject.startsWith(APPROVAL_PREFIX)) this.#watch(subject, 'approval')
     else if (subject.startsWith(KEY_PREFIX)) this.#watch(subject, 'key')
-    else if (isAboutAccess(event)) this.#watch(subject, 'access')
+    else if (subject.startsWith(TOKEN_PREFIX)) this.#watch(subject, 'token')
+    else if (subject.startsWith(PROBLEM_PREFIX) || subject === ACCESS_SUBJECT) this.#watch(subject, 'problem')
     else if (id !== undefined) this.#watch(subject, isServiceId(id) ? 'service' : 'entity')
     if (serviceId === undefined || type !== 'entity.down') return
     const service = this.#watch(serviceId, 'service')
@@ -183,10 +188,11 @@ export class Watcher {
 
   #judge(scene: Scene, { subject, about, open, removed, hasExpired }: Watched): Verdict {
     const id = subject as EntityId
-    if (about === 'node') return judgeNode(scene, subject as NodeId)
+    if (about === 'node') return judgeNode(scene, subject as NodeId, this.#problems.outageOf(subject as NodeId))
     if (about === 'calls') return this.#calls.judge(scene, subject)
     if (about === 'approval') return this.#approvals.judge(scene, subject)
-    if (about === 'access') return this.#access.judge(scene, subject)
+    if (about === 'problem') return this.#problems.judge(scene, subject)
+    if (about === 'token') return this.#tokens.judge(scene, subject)
     if (about === 'key') return this.#keyUses.judge(subject)
     if (about === 'tools') return this.#approvals.isRequired ? undefined : judgeTools(scene, id)
     if (isServiceId(id)) return judgeService(scene, id, removed)

@@ -55,10 +55,11 @@ export const doctor = (command: Command) => {
     const cause = failures.find(({ name }) => name === 'provider' || name === 'client' || name === 'redirect')
     const first = (failures[0]?.name === 'calls' && cause) || failures[0]
     const skipped = results.filter(({ result }) => result === 'skipped').length
+    const warned = results.find(({ result }) => result === 'warning')
     context.result({
       json: { ok: first === undefined, registry, entity_id: id ?? null, rungs: results.map(resultJson) },
       quiet: [first?.name ?? 'ok'],
-      human: [summary(context, { first, skipped, isHealthy: diagnosis.isHealthy })],
+      human: [summary(context, { first, skipped, isHealthy: diagnosis.isHealthy, warned })],
     })
     if (saidGoodbye)
       context.note(
@@ -124,21 +125,26 @@ const linesOf = ({ style }: Context, check: CheckResult): readonly string[] => {
   if (check.result === 'ok') return [`  ${style.green('ok     ')}  ${name}  ${text}`]
   if (check.result === 'skipped') return [`  ${style.yellow('skipped')}  ${name}  ${style.dim(text)}`]
   return [
-    `  ${style.red('fail   ')}  ${name}  ${text}`,
+    `  ${check.result === 'fail' ? style.red('fail   ') : style.yellow('warning')}  ${name}  ${text}`,
     `  ${' '.repeat(7)}  ${' '.repeat(WIDTH)}  ${style.bold('→')} ${check.remedy}`,
   ]
 }
 
-const summary = (
-  { style }: Context,
-  {
-    first,
-    skipped,
-    isHealthy,
-  }: { readonly first: CheckResult | undefined; readonly skipped: number; readonly isHealthy: boolean },
-): string => {
+interface Outcome {
+  /** The check whose failure counts. */
+  readonly first: CheckResult | undefined
+  readonly warned?: CheckResult | undefined
+  readonly skipped: number
+  readonly isHealthy: boolean
+}
+
+const summary = ({ style }: Context, { first, warned, skipped, isHealthy }: Outcome): string => {
   const rest = skipped === 0 ? '' : ` (${skipped} skipped)`
   if (first !== undefined) return style.red(`failed at ${shown(first)}${rest}`)
+  if (warned !== undefined)
+    return style.yellow(
+      `${isHealthy ? 'the instance is healthy' : 'nothing failed'}, but see the warning at ${shown(warned)}${rest}`,
+    )
   return style.green(`${isHealthy ? 'the instance is healthy' : 'no problems found'}${rest}`)
 }
 

@@ -5,7 +5,7 @@ import { table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
 import type { Context } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
-import { healthLines } from '../remote/cluster-health.ts'
+import { healthLines, problemsIn } from '../remote/cluster-health.ts'
 import { countsOf, textOf } from './node-status.ts'
 
 /** `rollcall node peers`: lists the nodes of the cluster from the view of one node. */
@@ -14,7 +14,7 @@ export const nodePeers = (command: Command) => {
   return async (context: Context): Promise<number> => {
     const cluster = await context.progress('fetching the list of nodes', context.client().cluster())
     const { nodes } = cluster
-    const hasProblems = !cluster.healthy || cluster.warnings.length > 0
+    const hasProblems = !cluster.healthy || problemsIn(cluster).length > 0
     context.result({
       json: nodes,
       quiet: nodes.map(({ name }) => name),

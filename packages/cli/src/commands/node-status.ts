@@ -66,7 +66,7 @@ const fetchStatus = async (context: Context, signal: AbortSignal): Promise<Answe
         ...modelFacts(cluster),
         ...peerFacts(context, cluster),
       ]),
-      ...healthLines(context, cluster),
+      ...healthLines(context, { ...cluster, reasons }, problems),
     ],
   }
 }
@@ -82,7 +82,6 @@ const nodeFacts = (node: ClusterNode, problem: unknown): Facts => {
     ['mode', textOf(node, 'mode')],
     ['version', textOf(node, 'version')],
     ['ready', problem === undefined ? 'yes' : `no: ${problem}`],
-    ...(node.full === true ? [['full', 'rejects registrations; `rollcall remove --unused` frees space'] as const] : []),
     [
       'instances',
       `${counts.active ?? 0} running, ${counts.inactive ?? 0} not running, ${counts.tombstones ?? 0} removed`,

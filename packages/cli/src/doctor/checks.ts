@@ -28,6 +28,8 @@ export type CheckName = (typeof CHECKS)[number]
 
 export type Finding =
   | { readonly result: 'ok'; readonly detail: string }
+  /** Somebody must act, but nothing has failed yet. */
+  | { readonly result: 'warning'; readonly cause: string; readonly remedy: string }
   /** `exit`: exit code for this failure. */
   | { readonly result: 'fail'; readonly cause: string; readonly remedy: string; readonly exit: number }
   /** `blocks`: checks that require this one are skipped too. */

@@ -1,7 +1,7 @@
 /** Checks the cluster, and keeps other checks from blaming the agent for a fault of the nodes. */
 
 import { EXIT } from '../program/failure.ts'
-import { type ClusterStatus, missingText } from '../remote/cluster-health.ts'
+import { type ClusterStatus, missingText, problemsIn, sentenceOf } from '../remote/cluster-health.ts'
 import { type Finding, failed, passed } from './checks.ts'
 
 /** Warnings under which a node can show an agent as inactive that sends its heartbeats correctly. */
@@ -10,24 +10,20 @@ export const LIVENESS_WARNINGS: readonly string[] = ['settings_differ', 'clock_d
 const REPAIR = 'Repair the cluster first: rollcall node status shows its state. The agent may be working correctly.'
 
 export const checkCluster = (cluster: ClusterStatus): Finding => {
-  const { converged, whole, healthy, reasons, nodes } = cluster
-  const warnings = cluster.warnings.map(({ text }) => text)
-  if (healthy) {
-    const state = nodes.length === 1 ? 'one node' : `all ${nodes.length} nodes agree`
-    return passed([state, ...warnings].join('; '))
-  }
-  const causes = [
-    ...(whole ? [] : [missingText(cluster)]),
-    ...warnings,
-    ...(converged ? [] : ['the nodes have not converged']),
-    ...reasons,
-  ]
-  return failed(causes.join('; '), REPAIR, EXIT.failed)
+  const { healthy, nodes } = cluster
+  const problems = problemsIn(cluster)
+  const cause = problems.map(({ text }) => text).join('; ')
+  const remedies = [...new Set(problems.flatMap(({ remedy }) => remedy ?? []))].join('; ')
+  if (!healthy) return failed(cause, remedies ? `${REPAIR} What to do: ${remedies}.` : REPAIR, EXIT.failed)
+  if (problems.length > 0) return { result: 'warning', cause, remedy: remedies || 'See `rollcall status`.' }
+  return passed(nodes.length === 1 ? 'one node' : `all ${nodes.length} nodes agree`)
 }
 
-/** Replaces the remedy of a failure if the cluster has a warning of one of these kinds. */
-export const withWarnings = (finding: Finding, { warnings }: ClusterStatus, kinds: readonly string[]): Finding => {
-  const texts = warnings.filter(({ kind }) => kinds.includes(kind)).map(({ text }) => text)
+/** Replaces the remedy of a failure if the cluster has a problem of one of these kinds. */
+export const withWarnings = (finding: Finding, cluster: ClusterStatus, kinds: readonly string[]): Finding => {
+  const texts = problemsIn(cluster)
+    .filter(({ kind }) => kinds.includes(kind))
+    .map(sentenceOf)
   if (finding.result !== 'fail' || texts.length === 0) return finding
   return { ...finding, cause: `${finding.cause}; the nodes are at fault: ${texts.join(' ')}`, remedy: REPAIR }
 }

@@ -1,5 +1,5 @@
 /** Describes the health of a cluster. A split is converged on each side, so convergence alone is never shown as good. */
-import type { Cluster, ClusterHealth } from '@rollcall/client'
+import type { Cluster, ClusterHealth, ClusterProblem } from '@rollcall/client'
 import type { Context } from '../program/context.ts'
 
 export type ClusterStatus = Cluster & ClusterHealth
@@ -16,15 +16,35 @@ export const missingText = ({ missing, nodes }: ClusterStatus): string => {
   return `no status arrives from ${names.join(', ') || 'the other nodes'}, whose changes may be missing here`
 }
 
-/** Returns the verdict, then the reasons and warnings. */
-export const healthLines = ({ style }: Pick<Context, 'style'>, cluster: ClusterStatus): readonly string[] => {
-  const { converged, whole, healthy, reasons, warnings } = cluster
-  const problem = converged ? 'not healthy, although the reachable nodes agree' : 'not converged'
+export type ShownProblem = Pick<ClusterProblem, 'kind' | 'severity' | 'text'> & { readonly remedy?: string }
+
+/** During an upgrade, the new command waits for nodes that have no list of problems yet, and must say why. */
+export const problemsIn = (cluster: ClusterStatus): readonly ShownProblem[] => {
+  if (cluster.problems !== undefined) return cluster.problems
+  const severity = cluster.healthy ? 'warning' : 'error'
+  const reasons = [...(cluster.whole ? [] : [missingText(cluster)]), ...cluster.reasons]
+  return [...reasons.map((text) => ({ kind: '', text })), ...cluster.warnings].map(({ kind, text }) => ({
+    kind,
+    text,
+    severity,
+  }))
+}
+
+export const sentenceOf = ({ text, remedy }: ShownProblem): string => (remedy ? `${text}; ${remedy}` : text)
+
+/** Returns the verdict, then the problems. @param unreached why this computer cannot use some machines. */
+export const healthLines = (
+  { style }: Pick<Context, 'style'>,
+  cluster: ClusterStatus,
+  unreached: readonly string[] = [],
+): readonly string[] => {
+  const { converged, healthy } = cluster
+  const verdict = converged ? 'not healthy, although the reachable nodes agree' : 'not converged'
+  const labels = { error: style.red('error:'), warning: style.yellow('warning:') }
   return [
-    healthy ? style.green('converged: all nodes reported the same list') : style.red(problem),
-    ...(whole ? [] : [`  ${missingText(cluster)}`]),
-    ...reasons.map((reason) => `  ${reason}`),
-    ...warnings.map(({ text }) => `  ${style.yellow('warning:')} ${text}`),
+    healthy ? style.green('converged: all nodes reported the same list') : style.red(verdict),
+    ...problemsIn(cluster).map((problem) => `  ${labels[problem.severity]} ${sentenceOf(problem)}`),
+    ...unreached.map((text) => `  ${labels.error} ${text}`),
     ...(cluster.refused_without_token ?? []).map(
       ({ node, addresses }) => `  ${node} has lately refused requests without a token from ${addresses.join(', ')}`,
     ),

@@ -129,11 +129,16 @@ export const METRICS = {
     help: 'Age of the oldest change that this node or a reachable one may still lack.',
   },
   cluster_members_missing: { kind: 'gauge', labels: [], help: 'Members from which no status arrives.' },
+  cluster_problems: {
+    kind: 'gauge',
+    labels: ['kind', 'severity', 'node'],
+    help: 'Problems of all nodes, by the node that they are about. A series exists only while its problem lasts.',
+  },
   cluster_warnings: { kind: 'gauge', labels: ['kind'], help: 'Warnings in the status of the cluster, by kind.' },
   cluster_healthy: {
     kind: 'gauge',
     labels: [],
-    help: '1 if the nodes have converged, no member is missing and no warning is severe, else 0.',
+    help: '1 if no problem of the cluster is an error, else 0.',
   },
   dormant_tombstones: { kind: 'gauge', labels: [], help: 'Purged tombstones that this node keeps on disk.' },
   ready: { kind: 'gauge', labels: [], help: '1 if this node serves requests, else 0.' },

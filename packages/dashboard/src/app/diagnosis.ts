@@ -1,7 +1,7 @@
 /** Explains why an agent is not alive, as far as this node can tell. `rollcall doctor` asks all nodes and tries more. */
 import type { Cluster, Entity, Transition } from './api.ts'
 import type { CardStatus } from './card.ts'
-import { ago, clockOffset, clockTime, isUnresponsive, nodeName, nodeOf, UNROUTED } from './words.ts'
+import { ago, clockTime, isUnresponsive, nodeName, nodeOf, problemsOf, UNROUTED } from './words.ts'
 
 export interface Check {
   readonly name: string
@@ -76,10 +76,14 @@ const clocks = ({ entity, cluster }: DiagnosisInput): Check => {
   const name = 'Clocks'
   if (entity.last_rejection?.error === 'clock_skew')
     return { name, result: 'failed', text: 'The agent and this node do not have the same time.' }
-  const wrong = cluster?.nodes.filter(({ clock_offset_ms: ms }) => Math.abs(ms) >= 1_000) ?? []
-  if (wrong.length === 0) return { name, result: 'ok', text: 'The nodes have the same time.' }
-  const offsets = wrong.map((node) => `${nodeName(node)} is ${clockOffset(node.clock_offset_ms)}`)
-  return { name, result: 'failed', text: `${offsets.join(', ')}.` }
+  const problem = problemsOf(cluster ?? {}).find(({ kind }) => kind === 'clock_differs')
+  if (problem === undefined) return { name, result: 'ok', text: 'The clocks of the nodes agree closely enough.' }
+  return {
+    name,
+    result: 'failed',
+    text: `The nodes report that ${problem.text}.`,
+    remedy: `What to do: ${problem.remedy}.`,
+  }
 }
 
 const cardCheck = ({ card }: DiagnosisInput): Check => {

@@ -4,9 +4,10 @@ import { Differences } from './differences.tsx'
 import { useLive } from './live.ts'
 import { isAdmin } from './login.tsx'
 import { Audit, Operator } from './operator.tsx'
-import { useNow, WithCode } from './parts.tsx'
+import { useNow } from './parts.tsx'
 import { Pending } from './pending.tsx'
 import { Policy } from './policy.tsx'
+import { Problems } from './problems.tsx'
 import { Watchers } from './watchers.tsx'
 import {
   ago,
@@ -25,29 +26,17 @@ export const Nodes = () => {
   const { cluster } = live
   const nowMs = useNow()
   if (cluster === undefined) return <Pending live={live} />
-  const { nodes, reasons, warnings, lag_seconds: lagSeconds } = cluster
+  const { nodes, lag_seconds: lagSeconds } = cluster
   return (
     <main class="single">
       <h1 aria-live="polite">{comparisonTitle(cluster)}</h1>
       <div>
-        {warnings.map(({ text }) => (
-          <p key={text} class="problem">
-            <b>Warning:</b> <WithCode text={text} />
-          </p>
-        ))}
+        <Problems cluster={cluster} nowMs={nowMs} />
         <ul class="reasons">
           {nodes.filter(isUnresponsive).map((node) => (
             <li key={node.node_id}>
               {nodeName(node)} was last heard {ago(node.last_seen, nowMs)}. {lossText(node)}
             </li>
-          ))}
-          {nodes.some(({ full }) => full) ? (
-            <li>
-              A node that is full takes no further agents. Raise its setting “limits.entities”, or give it more memory.
-            </li>
-          ) : null}
-          {reasons.map((reason) => (
-            <li key={reason}>{reason}</li>
           ))}
         </ul>
         <div class="scroll">
@@ -85,7 +74,7 @@ export const Nodes = () => {
         {isJoining(cluster) ? null : <Watchers cluster={cluster} nowMs={nowMs} />}
         {nodes.length === 1 ? null : <Differences live={live} cluster={cluster} nowMs={nowMs} />}
         {isAdmin() && !isJoining(cluster) && nodes.some(({ self, mode }) => self && mode === 'full') ? (
-          <Policy nowMs={nowMs} />
+          <Policy cluster={cluster} nowMs={nowMs} />
         ) : null}
         <Audit cluster={cluster} />
         <Operator cluster={cluster} />

@@ -3,7 +3,7 @@
 import type { ServiceList } from './api.ts'
 import { FirstService, Headline, serviceCount, useServices } from './catalog.tsx'
 import { type Live, useLive } from './live.ts'
-import { EventItem, Problem, Section, useNow } from './parts.tsx'
+import { EventItem, Problem, Section, useNow, WithCode } from './parts.tsx'
 import { Joining, Pending } from './pending.tsx'
 import { Link } from './router.tsx'
 import { ServiceTable } from './service-table.tsx'
@@ -18,6 +18,7 @@ import {
   nodeState,
   nodeTone,
   plural,
+  problemsOf,
 } from './words.ts'
 
 export const Now = () => {
@@ -114,9 +115,9 @@ const Nodes = ({ live: { cluster }, nowMs }: { live: Live; nowMs: number }) => {
           {healthText(cluster)}
         </Link>
       ) : null}
-      {cluster.warnings.map(({ text }) => (
-        <Link key={text} href="/nodes" class="agree not">
-          {text}
+      {problemsOf(cluster).map(({ key, text }) => (
+        <Link key={key} href="/nodes" class="agree not sentence">
+          <WithCode text={text} />
         </Link>
       ))}
       {cluster.nodes.map((node) => (

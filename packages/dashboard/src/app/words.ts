@@ -59,15 +59,22 @@ export const isUnresponsive = ({ state }: ClusterNode): boolean => state !== 'al
 
 export const isDead = ({ state }: ClusterNode): boolean => state === 'dead'
 
+type Problem = Cluster['problems'][number]
+
+/** Behind a load balancer, a node that has yet to be upgraded can answer, and it has no such list. */
+export const problemsOf = ({ problems = [] }: Partial<Cluster>): readonly Problem[] => problems
+
+/** Errors come first in the list. */
+const worstAt = ({ node_id: id }: ClusterNode, cluster: Cluster): Problem | undefined =>
+  problemsOf(cluster).find(({ nodes }) => nodes.includes(id))
+
 /** Class that colors the dot of a node. */
 export const nodeTone = (node: ClusterNode, cluster: Cluster): string => {
-  if (isUnresponsive(node)) return 'gone'
-  if (!node.ready) return 'waiting'
-  return hasOtherAccess(node, cluster) ? 'silent' : ''
+  const problem = worstAt(node, cluster)
+  if (problem === undefined) return node.ready ? '' : 'waiting'
+  if (problem.kind === 'node_syncing') return 'waiting'
+  return problem.severity === 'error' ? 'gone' : 'silent'
 }
-
-const hasOtherAccess = ({ node_id: id }: ClusterNode, { warnings }: Cluster): boolean =>
-  warnings.some(({ kind, nodes }) => ['weaker_access', 'access_differs'].includes(kind) && nodes.includes(id))
 
 /** Explains what the loss of a node means for its agents, and what to do. */
 export const lossText = (node: ClusterNode): string => {
@@ -93,44 +100,39 @@ const missingText = ({ missing, nodes }: Cluster): string => {
   return `${names.join(', ')} ${names.length === 1 ? 'does' : 'do'} not answer.`
 }
 
-/** Describes the health of the cluster above the list of its nodes. */
-export const healthText = (cluster: Cluster): string => {
-  if (cluster.healthy) return 'All nodes are in sync'
-  if (cluster.missing.length > 0) return missingText(cluster)
-  return cluster.converged ? NEEDS_ATTENTION : (cluster.reasons[0] ?? 'The nodes are catching up with each other.')
+/** Sums up the errors of the cluster. Returns undefined if it has none. */
+const troubleOf = (cluster: Cluster): Phrase | undefined => {
+  if (cluster.healthy) return undefined
+  if (cluster.missing.length > 0) return { text: missingText(cluster), tone: 'gone' }
+  const isSyncing = problemsOf(cluster).every(({ kind, severity }) => kind === 'node_syncing' || severity !== 'error')
+  return isSyncing && !cluster.converged
+    ? { text: 'The nodes are catching up with each other.' }
+    : { text: NEEDS_ATTENTION, tone: 'gone' }
 }
+
+/** Describes the health of the cluster above the list of its nodes. */
+export const healthText = (cluster: Cluster): string => troubleOf(cluster)?.text ?? 'All nodes are in sync'
 
 /** Says in a sentence whether the nodes agree. */
 export const agreement = (cluster: Cluster): readonly Phrase[] => {
-  const { converged, healthy, missing, nodes } = cluster
-  if (missing.length > 0) return [{ text: missingText(cluster), tone: 'gone' }]
-  if (converged && !healthy) return [{ text: NEEDS_ATTENTION, tone: 'gone' }]
-  if (nodes.length === 1) return [{ text: 'One node.' }]
-  const full = nodes.filter((node) => node.full).map(nodeName)
-  if (full.length > 0)
-    return [
-      { text: `${full.join(', ')} ${full.length === 1 ? 'is' : 'are'} full and may miss agents.`, tone: 'silent' },
-    ]
-  return [{ text: converged ? `${allOf(nodes)} agree.` : 'The nodes are catching up with each other.' }]
+  const trouble = troubleOf(cluster)
+  if (trouble !== undefined) return [trouble]
+  const { length } = problemsOf(cluster)
+  const agreed = { text: cluster.nodes.length === 1 ? 'One node.' : `${allOf(cluster.nodes)} agree.` }
+  return length === 0 ? [agreed] : [agreed, { text: `The cluster has ${plural(length, 'warning')}.`, tone: 'silent' }]
 }
 
 /** Answers in one line whether the nodes have the same registrations. Edge nodes hold only the agents that are connected to them. */
 export const comparisonTitle = (cluster: Cluster): string => {
-  const { converged, healthy, missing } = cluster
+  const { converged, missing } = cluster
   const nodes = cluster.nodes.filter(({ mode }) => mode === 'full')
   if (isJoining(cluster)) return JOINING
-  if (missing.length > 0) {
-    const others = nodes.filter(({ node_id }) => !missing.includes(node_id))
-    const verdict = converged
-      ? ' The others have the same registrations.'
-      : ' The others do not have the same registrations yet.'
-    return missingText(cluster) + (others.length > 1 ? verdict : '')
-  }
-  if (converged && !healthy) return NEEDS_ATTENTION
-  if (nodes.length === 1) return 'One node holds all agents.'
-  return converged
-    ? `${allOf(nodes)} have the same registrations.`
-    : 'The nodes do not have the same registrations yet.'
+  const trouble = troubleOf(cluster)
+  if (trouble === undefined)
+    return nodes.length === 1 ? 'One node holds all agents.' : `${allOf(nodes)} have the same registrations.`
+  const others = nodes.filter(({ node_id }) => !missing.includes(node_id))
+  const doOthersAgree = missing.length > 0 && others.length > 1 && converged
+  return doOthersAgree ? `${trouble.text} The others have the same registrations.` : trouble.text
 }
 
 export const nodeName = ({ name, node_id }: Pick<ClusterNode, 'name' | 'node_id'>): string =>
@@ -157,12 +159,9 @@ export const nodeState = (node: ClusterNode, cluster: Cluster): string => {
   if (node.state === 'dead') return 'lost'
   if (node.state === 'suspect') return 'not answering'
   if (!node.ready) return isNew(node) ? 'joining' : 'not ready'
-  if (hasOtherAccess(node, cluster)) return 'access differs'
-  if (node.full) return 'full'
-  if (node.mode === 'edge') return 'edge node'
-  const self = cluster.nodes.find((one) => one.self)
-  // Under steady writes, the digests of converged nodes are rarely equal at one moment.
-  return cluster.converged || node.digest === self?.digest ? 'in sync' : 'catching up'
+  const problem = worstAt(node, cluster)
+  if (problem !== undefined) return problem.kind.replace(/^nodes?_/, '').replaceAll('_', ' ')
+  return node.mode === 'edge' ? 'edge node' : 'in sync'
 }
 
 export const nodeOf = (id: string | null, cluster: Cluster | undefined): string => {

@@ -102,11 +102,11 @@ test('F1i: during a download and after it breaks, search works as before and say
 })
 
 test('status names the model, and both nodes warn that they differ', { skip }, async () => {
-  await warned(plain, new RegExp(`models_differ node-1 .* ${model.fingerprint} and node-0 with no model`))
+  await warned(plain, new RegExp(`models_differ .*no model on node-0, and the model ${model.fingerprint} on node-1`))
   await atBuiltDesk(async (desk) => {
     const { stdout } = await desk.call(['node', 'status'], { ROLLCALL_REGISTRY_URL: cluster.node(1).url })
     assert.ok(stdout.includes(`${MODEL} (${model.fingerprint}): 4 of 4 tools encoded`), stdout)
-    assert.match(stdout, /warning: node-0 searches tools with no model/)
+    assert.match(stdout, /warning: nodes find different tools, .*no model on node-0/)
   })
 })
 

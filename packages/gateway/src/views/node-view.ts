@@ -12,9 +12,14 @@ const { compare } = new Intl.Collator('en', { numeric: true })
 /** The nodes are sorted by name, so that all nodes give the same order. */
 export const clusterJson = (cluster: Cluster) => {
   const { converged, reasons, lagMs, missing, whole, warnings, healthy, nodes, ...view } = cluster.view()
-  const { searchModel: model, tokenless } = view
+  const { searchModel: model, tokenless, problems } = view
   const sorted = nodes.toSorted((a, b) => compare(a.name, b.name))
   return {
+    problems: problems.map(({ sinceMs, nodes, ...words }) => ({
+      ...words,
+      nodes: [...nodes],
+      since: isoTime(sinceMs),
+    })),
     converged,
     reasons: [...reasons],
     lag_seconds: lagMs / 1_000,

@@ -192,7 +192,10 @@ export class ScriptedRegistry implements Registry {
     confirmation: async () => ({ unconfirmed: [], stored: 1, fullNodes: 1 }),
     knowsRevocations: () => true,
     noteTokenless: () => undefined,
-    warn: () => undefined,
+    problems: () => [],
+    watchFor(kind, find) {
+      this.finders = { ...this.finders, [kind]: find }
+    },
     isClusterKey: () => false,
     isMember: () => true,
     nodeId: NODE,
@@ -210,6 +213,7 @@ export class ScriptedRegistry implements Registry {
       }
       const other: ClusterNodeView = { ...self, ...seen, id: OTHER_NODE, name: 'node-b', self: false, state: 'alive' }
       return {
+        problems: [],
         converged: true,
         lagMs: 0,
         missing: [],

@@ -6,16 +6,16 @@ const PAUSE_MS = 10_000
 
 /** An operator who hears of failed requests must still find the cause. */
 const SHOWN_MS = 300_000
-const WARNING =
-  'this node has rejected requests within the last five minutes, because it had more than it can process; its log names their senders'
 
 /** Returns a function that warns of a rejected request, and names its sender in the log, now and then. A flood makes up most of those. */
 export const overloadWarning = ({ clock, log, registry }: HttpContext): ((request: FastifyRequest) => void) => {
-  let nextMs = Number.NEGATIVE_INFINITY
+  let warnedMs = Number.NEGATIVE_INFINITY
+  registry.cluster.watchFor('overloaded', () =>
+    clock.monotonicMs() - warnedMs < SHOWN_MS ? 'it has rejected requests' : undefined,
+  )
   return ({ callerAddress, forwarded, principal }) => {
-    if (clock.monotonicMs() < nextMs) return
-    nextMs = clock.monotonicMs() + PAUSE_MS
-    registry.cluster.warn('overloaded', WARNING, SHOWN_MS)
+    if (clock.monotonicMs() - warnedMs < PAUSE_MS) return
+    warnedMs = clock.monotonicMs()
     log.warn('the node is overloaded, and rejects requests such as one of this caller', {
       address: forwarded?.address || callerAddress,
       caller: principal.subject,

@@ -21,6 +21,10 @@ export type LoadedConfig =
       /** Path of the settings file, or empty. */
       readonly file: string
       readonly sources: ReadonlyMap<SettingKey, string>
+      /** What the file says, also where a variable or a flag overrides it. */
+      readonly inFile: ReadonlyMap<SettingKey, unknown>
+      /** The settings that a variable or a flag sets. */
+      readonly overridden: ReadonlySet<SettingKey>
       /** One sentence for each setting that the operator should change. */
       readonly warnings: readonly string[]
     }
@@ -35,7 +39,11 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
   const named = parsePath((options.config ?? environment.ROLLCALL_CONFIG ?? '').trim(), home)
   if (!named.ok) return { ok: false, problems: [`invalid configuration file: ${named.message}.`] }
   const { path: file, warning: fileWarning } = named.value
-  const gathered = [...(file === '' ? [] : [fromFile(file)]), fromEnvironment(environment), fromFlags(options)]
+  const ofFile = file === '' ? [] : [fromFile(file)]
+  const inFile = new Map(ofFile.flatMap((part) => part.given).map(({ setting, raw }) => [setting.key, raw]))
+  const overriding = [fromEnvironment(environment), fromFlags(options)]
+  const overridden = new Set(overriding.flatMap((part) => part.given).map(({ setting }) => setting.key))
+  const gathered = [...ofFile, ...overriding]
   const problems = gathered.flatMap((part) => part.problems)
   const remarks = new Map<SettingKey, readonly string[]>()
   const values = new Map<SettingKey, SettingValue>(SETTINGS.map((setting) => [setting.key, setting.default]))
@@ -68,5 +76,7 @@ export const loadConfig = (options: NodeOptions, environment: Environment): Load
   }
   const config = configOf(SETTINGS, values)
   if (problems.length === 0) problems.push(...contradictions(config))
-  return problems.length === 0 ? { ok: true, config, file, sources, warnings } : { ok: false, problems }
+  return problems.length === 0
+    ? { ok: true, config, file, sources, inFile, overridden, warnings }
+    : { ok: false, problems }
 }

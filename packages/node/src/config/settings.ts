@@ -7,3 +7,11 @@ export const SETTINGS = [...NODE_SETTINGS, ...settingsOf(MODULES)] as const
 
 export type SettingKey = (typeof SETTINGS)[number]['key']
 export type Config = ConfigOf<typeof SETTINGS>
+
+/** A running node applies a change of these in its file. All others need a restart. */
+export const RELOADED_SETTINGS: readonly SettingKey[] = [
+  'alerts.receivers',
+  'alerts.webhook_url',
+  'alerts.webhook_format',
+  'alerts.webhook_secret',
+]

@@ -1,6 +1,5 @@
 /** Describes this node and the other members, and accepts decisions of the operator. */
 
-import type { ClusterWarning } from '@rollcall/core'
 import {
   type Ban,
   type Change,
@@ -19,6 +18,7 @@ import {
   type Mesh,
   type NodeUse,
   type NodeView,
+  type ProblemKind,
   type Random,
   type RegistryState,
   type RequestContext,
@@ -33,6 +33,7 @@ import {
   fail,
   type NodeId,
   ok,
+  type Problem,
   type Result,
   recordIn,
   type SignedDecision,
@@ -40,7 +41,7 @@ import {
 import type { ChangeLog } from '../engine/change-log.ts'
 import type { QueueSelection } from '../engine/inbox.ts'
 import type { Loop } from '../engine/loop.ts'
-import type { ClusterHealth } from '../replication/cluster-health.ts'
+import type { ClusterHealth } from '../problems/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import { digestOfRules } from '../replication/rule-sync.ts'
 import type { Projection } from '../search/projection.ts'
@@ -123,11 +124,12 @@ export class ClusterService implements Cluster {
     this.#init.health.tokenless.note(address)
   }
 
-  warn(kind: ClusterWarning['kind'], text: string | undefined, forMs = Number.POSITIVE_INFINITY): void {
-    const { health, clock } = this.#init
-    const untilMs = clock.monotonicMs() + forMs
-    if (text === undefined) health.ownWarnings.delete(kind)
-    else health.ownWarnings.set(kind, { warning: { kind, nodes: [this.nodeId], text }, untilMs })
+  problems(): readonly Problem[] {
+    return this.#init.health.problems()
+  }
+
+  watchFor(kind: ProblemKind, find: () => string | undefined): void {
+    this.#init.health.own.watchFor(kind, find)
   }
 
   self(): NodeView {

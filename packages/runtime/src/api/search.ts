@@ -25,7 +25,7 @@ import {
 } from '@rollcall/protocol'
 import type { SearchQuery, SearchResult } from '@rollcall/search'
 import { meaningOf } from '../catalog/names.ts'
-import type { ClusterHealth } from '../replication/cluster-health.ts'
+import type { ClusterHealth } from '../problems/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Filters } from '../search/filters.ts'
 import type { Projection } from '../search/projection.ts'

@@ -34,7 +34,7 @@ import {
   relayRootOf,
   tombstoneIn,
 } from '@rollcall/protocol'
-import { dormantCount } from '../replication/cluster-health.ts'
+import { dormantCount } from '../problems/cluster-health.ts'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Directory } from './directory.ts'
 import type { RejectedBeats } from './rejected-beats.ts'

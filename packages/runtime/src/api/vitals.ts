@@ -3,7 +3,6 @@ import {
   type Clock,
   type EntityVitals,
   entityHealth,
-  hasFailingStore,
   isWatcherPresent,
   type LivenessTimes,
   type MemberVitals,
@@ -80,8 +79,7 @@ export class VitalsService implements Vitals {
     if (member === undefined) return undefined
     const { name, heardMs, status, isLeaving = false } = member
     const isServing = status?.ready === true && !orphans.unreachable.has(id)
-    const isFailing = hasFailingStore(member)
-    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing, isFailing }
+    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing }
   }
 
   async askPeer(id: EntityId, peer: NodeId, timeoutMs: number): ReturnType<Vitals['askPeer']> {

@@ -40,6 +40,12 @@ export class Membership {
     return true
   }
 
+  /** Returns true if the cluster key or one that it has replaced has signed the certificate. */
+  async wasMember(node: NodeId, certificate: Uint8Array): Promise<boolean> {
+    const isWellFormed = certificateCheck(this.#clusterKey, node, certificate) !== undefined
+    return isWellFormed && !(await this.isOfUnknownKey(node, certificate))
+  }
+
   /** Returns true if the operator removed the node after this certificate was issued. */
   isRemoved(node: NodeId, certificate: Uint8Array | undefined = this.#verified.get(node)): boolean {
     return certificate !== undefined && this.#decisions.voids(node, certificateTimeMs(certificate))

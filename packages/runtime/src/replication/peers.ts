@@ -38,7 +38,7 @@ import { Gossip } from './gossip/gossip.ts'
 import { Retransmission } from './gossip/retransmission.ts'
 import type { Membership } from './membership.ts'
 import { answerOwnSettings } from './own-settings.ts'
-import { ReportExchange } from './report-exchange.ts'
+import { type Observations, ReportExchange } from './report-exchange.ts'
 import { RuleSync } from './rule-sync.ts'
 import type { SignatureVerifier } from './signature-verifier.ts'
 import { StatusBoard } from './status-board.ts'
@@ -67,6 +67,9 @@ export interface PeersInit {
   readonly changes: ChangeLog
   readonly tokenUse: TokenUse
   readonly tokenless: Tokenless
+  readonly observations: () => Observations
+  /** Gets a node that was removed, and has tried to connect. */
+  readonly onRemovedNode: (node: NodeId) => void
   readonly timers: Timers
   readonly submit: (event: RegistryInput) => boolean
   readonly settled: (queues: QueueSelection) => Promise<void>
@@ -237,6 +240,10 @@ export class Peers {
     this.#reports.refresh()
   }
 
+  get isLeaving(): boolean {
+    return this.#reports.isLeaving
+  }
+
   announceModel(fingerprint: string): void {
     this.#reports.model = fingerprint
   }
@@ -271,8 +278,9 @@ export class Peers {
   async #admits(peer: NodeId, certificate: Uint8Array): Promise<boolean> {
     const { membership, state, submit } = this.#init
     if (await membership.admits(peer, certificate)) return true
-    if (state.members.get(peer) !== undefined && (await membership.isOfUnknownKey(peer, certificate)))
-      submit({ type: 'new_key', node: peer })
+    if (state.members.get(peer) === undefined) {
+      if (await membership.wasMember(peer, certificate)) this.#init.onRemovedNode(peer)
+    } else if (await membership.isOfUnknownKey(peer, certificate)) submit({ type: 'new_key', node: peer })
     return false
   }
 

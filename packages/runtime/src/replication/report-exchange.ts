@@ -21,13 +21,16 @@ import {
   REPORT_BYTES_MAX,
   type Report,
 } from '@rollcall/protocol'
+import { unconnectedMembers } from '../problems/pairs.ts'
 import type { RuntimeSettings } from '../settings.ts'
 import type { DormantSync } from './dormant-sync.ts'
 import { fingerprintsOfAccess } from './own-settings.ts'
-import { unconnectedMembers } from './pairs.ts'
 import { digestOfRules } from './rule-sync.ts'
 import type { TokenUse } from './token-use.ts'
 import type { Tokenless } from './tokenless.ts'
+
+/** What only this node can contribute to the list of problems. */
+export type Observations = Pick<Report, 'problems' | 'withOtherEntries' | 'withOtherRules'>
 
 export interface ReportExchangeInit {
   readonly state: RegistryState
@@ -38,6 +41,7 @@ export interface ReportExchangeInit {
   readonly dormant: Pick<DormantSync, 'isBehind'>
   readonly tokenUse: TokenUse
   readonly tokenless: Tokenless
+  readonly observations: () => Observations
   readonly submit: (event: RegistryInput) => boolean
   readonly onReport: (peer: NodeId, report: Report) => void
 }
@@ -159,6 +163,7 @@ export class ReportExchange {
       duplicates: state.members.duplicates(nowMs),
       rules: digestOfRules(state),
       model: this.model,
+      ...this.#init.observations(),
     }
   }
 }

@@ -1,5 +1,5 @@
 /** Warns the operator before a token that is in use expires, and before the cluster runs out of tokens. */
-import { type Clock, type ClusterToken, type ClusterWarning, expiresSoon, type RegistryState } from '@rollcall/core'
+import { type Clock, type ClusterToken, expiresSoon, type ProblemFinding, type RegistryState } from '@rollcall/core'
 import { LIMITS } from '@rollcall/protocol'
 
 const DAY_MS = 86_400_000
@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000
 const IN_USE_MS = DAY_MS
 const NAMED_MAX = 20
 export const MINTED_SHARE = 0.8
-const ADMIN_EXPIRES = 'an admin token is in use and expires soon; `rollcall token list` shows which one'
+const ADMIN_EXPIRES = 'an admin token is in use and expires soon (`rollcall token list` shows which one)'
 
 export class TokenUse {
   readonly #state: RegistryState
@@ -48,22 +48,20 @@ export class TokenUse {
     return [...this.#seenMs.keys()]
   }
 
-  warnings(): readonly ClusterWarning[] {
-    const { decisions, self } = this.#state
-    const { tokens, teams } = decisions
-    // Every reader sees warnings, so they leave out the note, and say nothing about a token of an admin.
-    const warnings = this.expiringHere()
+  findings(): readonly ProblemFinding[] {
+    const { tokens, teams } = this.#state.decisions
+    // Every reader sees problems, so they leave out the note, and say nothing about a token of an admin.
+    const findings = this.expiring()
       .slice(0, NAMED_MAX)
-      .map(({ id, expiresAtMs = 0, teams: [first], scopes, child }): ClusterWarning => {
-        if (scopes.includes('admin')) return { kind: 'token_expiring', nodes: [self], text: ADMIN_EXPIRES }
+      .map(({ id, expiresAtMs = 0, teams: [first], scopes }): ProblemFinding => {
+        if (scopes.includes('admin'))
+          return { kind: 'token_expiring', nodes: [], subject: 'admin', detail: ADMIN_EXPIRES }
         const team = teams.get(first)
-        const remedy = child === undefined ? 'replace it, then revoke it' : 'create a new one with its parent'
-        const text = `the token ${id}${team ? ` of the team ${team.name}` : ''} is in use and expires at ${new Date(expiresAtMs).toISOString()}; ${remedy}`
-        return { kind: 'token_expiring', nodes: [self], text }
+        const detail = `the token ${id}${team ? ` of the team ${team.name}` : ''} is in use and expires at ${new Date(expiresAtMs).toISOString()}`
+        return { kind: 'token_expiring', nodes: [], subject: id, detail }
       })
-    if (tokens.size < MINTED_SHARE * LIMITS.tokensMax) return warnings
-    const text = `the cluster has minted ${tokens.size} of the ${LIMITS.tokensMax} tokens that it can ever mint with this key; let people and jobs log in instead (access.issuers), or drop the ended ones with \`rollcall cluster rekey\``
-    return [...warnings, { kind: 'token_limit', nodes: [self], text }]
+    if (tokens.size < MINTED_SHARE * LIMITS.tokensMax) return findings
+    return [...findings, { kind: 'token_limit', nodes: [], detail: `${tokens.size} of the ${LIMITS.tokensMax}` }]
   }
 }
 

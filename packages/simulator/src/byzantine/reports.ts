@@ -29,12 +29,15 @@ export const AGREEING_REPORT: Report = {
   expiringTokens: [],
   tokenless: [],
   unconnected: [],
+  problems: [],
+  withOtherEntries: [],
+  withOtherRules: [],
 }
 
 /** Returns a report in which about a third of the items are lies. */
 export const falseReport = (random: SeededRandom, nodes: readonly NodeId[], trueMs: number): Report => {
   const someTime = (): number => pick(random, [0, Math.floor(trueMs), Number.MAX_SAFE_INTEGER])
-  const lies: Omit<Report, 'rules' | 'model' | 'expiringTokens' | 'tokenless' | 'unconnected'> = {
+  const lies: Partial<Report> = {
     run: random.below(3),
     ready: true,
     isFounding: false,

@@ -6,6 +6,7 @@ import type {
   Feature,
   NodeId,
   NodeMode,
+  Problem,
   Result,
   SignedAuditHead,
   SignedDecision,
@@ -14,6 +15,7 @@ import type {
 import type { Ban } from '../../admission/decisions.ts'
 import type { ManagedTeams } from '../../admission/teams.ts'
 import type { ClusterToken, ClusterTokens } from '../../admission/tokens.ts'
+import type { ProblemKind } from '../../cluster/problems.ts'
 import type { AuditHead } from '../../state/audit.ts'
 import type { RequestContext } from './entities.ts'
 import type { ClusterPolicy } from './policy.ts'
@@ -64,8 +66,13 @@ export interface Cluster {
   allSupport(feature: Feature): boolean
   /** Notes that a request from this address was refused because it had no token. */
   noteTokenless(address: string): void
-  /** Shows a warning about this node, which only a part outside the runtime can know of. It ends with undefined, or after `forMs`. */
-  warn(kind: 'backup_failed' | 'certificate_expiring' | 'overloaded', text: string | undefined, forMs?: number): void
+  /** Returns the problems of all nodes, the errors first (S6). */
+  problems(): readonly Problem[]
+  /**
+   * Adds a problem of this node that only a part outside the runtime can know of. The node calls `find` about once a second.
+   * It returns the detail for the sentence of the kind, or undefined while all is well.
+   */
+  watchFor(kind: ProblemKind, find: () => string | undefined): void
   readonly teams: Pick<ManagedTeams, 'get' | 'list' | 'denial'>
   /** Returns the managed team of the entity that has this key, or else the developer that has it. */
   developerOfKey(publicKey: Uint8Array): DeveloperId
@@ -139,9 +146,11 @@ export interface ClusterNodeView extends Omit<NodeView, 'startedAtMs'> {
 }
 
 export interface ClusterView {
-  /** All reachable nodes have equal digests (S3). */
+  /** The verdicts and sentences below all derive from these. */
+  readonly problems: readonly Problem[]
+  /** All reachable nodes have the same entries, rules, tokens and policy (S3). */
   readonly converged: boolean
-  /** Reasons why not, and addresses that this node cannot reach, one sentence each. */
+  /** The texts of the problems that are not in `warnings`. */
   readonly reasons: readonly string[]
   /** Age of the oldest change that this node or a reachable one may still lack (S3b). */
   readonly lagMs: number
@@ -150,7 +159,7 @@ export interface ClusterView {
   /** No member is missing. False also for a node that reaches none of its addresses and does not know whose they are. */
   readonly whole: boolean
   readonly warnings: readonly ClusterWarning[]
-  /** Converged, no member is missing, and no warning is severe. */
+  /** No problem is an error. */
   readonly healthy: boolean
   readonly nodes: readonly ClusterNodeView[]
   /** That of this node. */
@@ -164,48 +173,7 @@ export interface TokenlessCallers {
   readonly addresses: readonly string[]
 }
 
-/** Kinds of warnings, each with true if answers of the cluster can be wrong because of it. Append only. */
-export const WARNING_KINDS = {
-  /** Two processes use one node key. */
-  duplicate_node: true,
-  /** A member has other times for heartbeats or tombstones. */
-  settings_differ: true,
-  /** The clock of a member differs from that of this node by more than the skew. */
-  clock_differs: true,
-  /** A member is refused, because it lacks a feature. */
-  node_refused: true,
-  /** This node holds data of store format 1 that it cannot send to others. */
-  inherited_data: false,
-  /** The oldest purged tombstones were deleted at the disk limit. */
-  dormant_limit: false,
-  /** A member lets strangers read or register, although another one is private. */
-  weaker_access: false,
-  /** A token that this node has seen lately expires soon. */
-  token_expiring: false,
-  /** The cluster has minted most of the tokens that it can. */
-  token_limit: false,
-  /** This node searches without the model of `search.model`, at least for some tools or queries. */
-  model_unused: false,
-  /** A full node searches with another model than this one, or only one of them has a model. */
-  models_differ: false,
-  /** A member has other logins, rules for registration or logs, or two policies did not see each other. */
-  access_differs: false,
-  /** This node has issuers or grants that the policy of the cluster lacks. */
-  settings_ignored: false,
-  /** The cluster key was replaced, and a member has not come back with the new one. */
-  handover_waiting: true,
-  /** This node could not write its nightly backup. */
-  backup_failed: false,
-  /** The TLS certificate of this node ends soon. */
-  certificate_expiring: false,
-  /** This node has lately rejected requests, because it had more than it can process. */
-  overloaded: false,
-} as const
-
-export interface ClusterWarning {
-  readonly kind: keyof typeof WARNING_KINDS
-  /** Members that the warning is about, possibly this node. */
-  readonly nodes: readonly NodeId[]
+export interface ClusterWarning extends Pick<Problem, 'kind' | 'nodes'> {
   /** One sentence with the cause and the remedy. */
   readonly text: string
 }

@@ -66,6 +66,4 @@ export interface MemberVitals {
   readonly isEdge: boolean
   /** It is reachable and ready. */
   readonly isServing: boolean
-  /** It runs, but cannot use its store. */
-  readonly isFailing: boolean
 }

@@ -3,22 +3,20 @@
  * But calls do not pass between them, and the cluster splits when that node stops.
  */
 
-import type { Clock, Mesh } from '@rollcall/core'
-import { isRefused, nodeName, type RegistryState } from '@rollcall/core'
+import { isRefused, type ProblemFinding } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import { compareText, formatHostPort } from '@rollcall/protocol'
-
-interface Node {
-  readonly state: RegistryState
-  readonly mesh: Mesh
-  readonly clock: Clock
-}
+import type { Sight } from './sight.ts'
 
 /** Pairs grow with the square of the members, and one closed port usually explains them all. */
 const NAMED_MAX = 10
 
 /** Returns the full members whose status arrives, although this node has no connection to them. */
-export const unconnectedMembers = ({ state, mesh, clock }: Node): readonly NodeId[] => {
+export const unconnectedMembers = ({
+  state,
+  mesh,
+  clock,
+}: Pick<Sight, 'state' | 'mesh' | 'clock'>): readonly NodeId[] => {
   if (state.isEdge()) return []
   const connected = new Set(mesh.connectedPeers())
   return [...state.members.all()]
@@ -27,28 +25,27 @@ export const unconnectedMembers = ({ state, mesh, clock }: Node): readonly NodeI
     .filter((id) => !connected.has(id) && !isRefused(state, id))
 }
 
-/** Returns a sentence for each pair that this node is part of, or that a peer reports. */
-export const unconnectedPairs = (node: Node, ownName: string): readonly string[] => {
-  const { state, mesh } = node
+/** Finds each pair that this node is part of, or that a peer reports. */
+export const unconnectedPairs = (sight: Sight): readonly ProblemFinding[] => {
+  const { state, mesh, nameOf } = sight
   const connected = new Set(mesh.connectedPeers())
-  const reported = state.members
-    .reporting()
-    .filter(({ id }) => connected.has(id))
-    .flatMap(({ id, report }) => report.unconnected.filter((other) => connected.has(other)).map((other) => [id, other]))
-  const pairs = [...unconnectedMembers(node).map((other) => [state.self, other]), ...reported]
+  const reported = sight.reporting.flatMap(({ id, report }) =>
+    report.unconnected.filter((other) => connected.has(other)).map((other) => [id, other]),
+  )
+  const pairs = [...unconnectedMembers(sight).map((other) => [state.self, other]), ...reported]
   const distinct = new Map(pairs.map((pair) => [pair.toSorted().join(), pair]))
-  const nameOf = (id: NodeId): string => (id === state.self ? ownName : nodeName(id, state.members.get(id)))
   const whereIs = (id: NodeId): string => {
     const addresses = id === state.self ? mesh.addresses() : (state.members.get(id)?.status?.addresses ?? [])
     return `${nameOf(id)} at ${addresses.map(hostAndPort).join(' or ')}`
   }
-  return [...distinct.values()]
+  return [...distinct]
+    .sort(([one], [other]) => compareText(one, other))
     .slice(0, NAMED_MAX)
-    .map((pair) => pair.toSorted((one, other) => compareText(nameOf(one), nameOf(other))))
-    .map(
-      (pair) =>
-        `${pair.map(nameOf).join(' and ')} are not connected. They look for ${pair.map(whereIs).join(', and for ')}. Open that port between them, or if an address is wrong, set node.address at that node`,
-    )
+    .map(([, nodes]) => ({
+      kind: 'nodes_unconnected',
+      nodes,
+      detail: nodes.map(whereIs).sort(compareText).join(', and for '),
+    }))
 }
 
 const hostAndPort = (multiaddr: string): string => {
