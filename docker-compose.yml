@@ -33,6 +33,7 @@ x-container: &container
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
+# Each node mounts the whole folder of settings. An editor replaces a file, and a container that mounts only that would keep the old one.
 x-node: &node
   <<: *container
   # A node accepts as many entries as fit into half of its heap, which is half of this.
@@ -120,6 +121,7 @@ services:
     hostname: node-a
     environment:
       <<: *settings
+      ROLLCALL_CONFIG: /config/node-a.toml
       ROLLCALL_BROWSER_URL: http://127.0.0.1:${ROLLCALL_PORT_A:-8081}
       ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_A:-8181}
     ports:
@@ -130,13 +132,14 @@ services:
       - "${ROLLCALL_MESH_PORT:-9001}:9001"
     volumes:
       - node-a:/data
-      - ./deploy/config/node-a.toml:/etc/rollcall/node.toml:ro
+      - ./deploy/config:/config:ro
 
   node-b:
     <<: *node
     hostname: node-b
     environment:
       <<: *settings
+      ROLLCALL_CONFIG: /config/node-b.toml
       ROLLCALL_BROWSER_URL: http://127.0.0.1:${ROLLCALL_PORT_B:-8082}
       ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_B:-8182}
     ports:
@@ -144,13 +147,14 @@ services:
       - "127.0.0.1:${ROLLCALL_PORT_RELAY_B:-8182}:8090"
     volumes:
       - node-b:/data
-      - ./deploy/config/node-b.toml:/etc/rollcall/node.toml:ro
+      - ./deploy/config:/config:ro
 
   node-c:
     <<: *node
     hostname: node-c
     environment:
       <<: *settings
+      ROLLCALL_CONFIG: /config/node-c.toml
       ROLLCALL_BROWSER_URL: http://127.0.0.1:${ROLLCALL_PORT_C:-8083}
       ROLLCALL_RELAY_PUBLIC_URL: http://127.0.0.1:${ROLLCALL_PORT_RELAY_C:-8183}
     ports:
@@ -158,7 +162,7 @@ services:
       - "127.0.0.1:${ROLLCALL_PORT_RELAY_C:-8183}:8090"
     volumes:
       - node-c:/data
-      - ./deploy/config/node-c.toml:/etc/rollcall/node.toml:ro
+      - ./deploy/config:/config:ro
 
   # Creates the token of the demo at its first start, and ends.
   demo-token:

@@ -110,6 +110,8 @@ test('a mistake is refused with its cause, and changes no file', () =>
     await refuses([], /that of another cluster/)
     writeFileSync(desk.path('prod/node.toml'), '[alerts]\nwebhook = "x"\n')
     await refuses([], /alerts.webhook/)
+    writeFileSync(desk.path('prod/node.toml'), '[node]\nbackup_dir = "/nfs"\n')
+    await refuses([], /node.backup_dir in \S+node.toml would have no effect/)
     rmSync(desk.path('prod/machines.json'))
     await refuses(TWO, /has a cluster key, but no machines.json/)
     const other = await desk.call([

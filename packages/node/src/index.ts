@@ -6,6 +6,7 @@
  */
 
 export { multiaddrOf, VERSION } from '@rollcall/settings'
+export { addressProblem } from './address-check.ts'
 export * from './admin-tokens.ts'
 export * from './config/index.ts'
 export { checkAccess } from './default-access.ts'

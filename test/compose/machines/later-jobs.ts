@@ -20,6 +20,7 @@ import { output } from '../programs.ts'
 import { until } from '../view.ts'
 import { certificateJobs } from './certificates.ts'
 import { callAt, callsPass, PATIENCE_MS, THREE } from './first-day.ts'
+import { settingJobs } from './settings.ts'
 import { blocksOf } from './site.ts'
 
 const CALL_EVERY_MS = 100
@@ -117,6 +118,7 @@ export const laterJobs = (world) => {
         assert.deepEqual([received[0], await containers()], ['/rollcall', before])
       },
     },
+    ...settingJobs(world),
     {
       name: 'a machine is added and removed, and is listed as invited until it joins',
       run: async () => {

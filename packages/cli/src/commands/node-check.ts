@@ -11,20 +11,23 @@ import { withNodeOptions } from './node-start.ts'
 const ASK_MS = 5_000
 
 /**
- * `rollcall node check`: validates a configuration and its TLS files, tests that the data directory is writable, and reads
+ * `rollcall node check`: validates a configuration, its TLS files and its addresses, tests that the data directory is writable, and reads
  * its store. Starts no node and migrates nothing.
  */
 export const nodeCheck = (command: Command) => {
   withNodeOptions(command.description('validate a configuration and its data directory without starting a node'))
   return async (context: Context, options: NodeOptions): Promise<number> => {
-    const { checkAccess, loadConfig, openTls, PinoLog } = await import('@rollcall/node')
+    const { addressProblem, checkAccess, loadConfig, openTls, PinoLog } = await import('@rollcall/node')
     const loaded = loadConfig(options, context.environment)
     if (!loaded.ok) return reportProblems(context, loaded.problems)
     for (const warning of loaded.warnings) context.warn(warning)
     const warnings = loaded.warnings.length === 0 ? {} : { warnings: loaded.warnings }
     const { http, log, node } = loaded.config
     const folder = node.dataDir
-    const problem = tlsProblem(() => openTls(http, new PinoLog(log))) ?? (await writeProblem(folder))
+    const problem =
+      tlsProblem(() => openTls(http, new PinoLog(log))) ??
+      (await addressProblem(loaded.config)) ??
+      (await writeProblem(folder))
     if (problem !== undefined) return reportProblems(context, [problem], EXIT.failed)
     const store = await storeCheck(folder)
     if ('problem' in store) return reportProblems(context, [store.problem], EXIT.failed)

@@ -4,6 +4,7 @@ import { shellQuote } from '../output/shell-quote.ts'
 import type { Context, Views } from '../program/context.ts'
 import { endOf } from './certificates.ts'
 import { ADMIN_TOKEN_FILE, CA_FILE, type Machine, MESH_PORT, shortPath, urlOf } from './machines-file.ts'
+import { UPDATE_FILE } from './templates.ts'
 import type { WrittenFolder } from './write-folder.ts'
 
 const WAIT = 'rollcall status --wait 2m'
@@ -13,15 +14,16 @@ const WAIT = 'rollcall status --wait 2m'
  * Whoever has the private keys of a machine can act as its node, so they are deleted here once it has them.
  */
 const stepsOf = (folder: string, { machines, earlier, invited, adminToken }: WrittenFolder): readonly string[] => {
-  const loop = (some: readonly Machine[], more = ''): string =>
-    `  for m in ${some.map(({ name }) => name).join(' ')}; do ssh $m mkdir -p rollcall && scp -r ${folder}/$m/* $m:rollcall && ssh $m 'cd rollcall && docker compose up -d --remove-orphans' && rm -f ${folder}/$m/config/*.key${more}; done`
+  const loop = (some: readonly Machine[], start: string, more = ''): string =>
+    `  for m in ${some.map(({ name }) => name).join(' ')}; do ssh $m mkdir -p rollcall && scp -r ${folder}/$m/* $m:rollcall && ssh $m 'cd rollcall && ${start}' && rm -f ${folder}/$m/config/*.key${more}; done`
   const hasRun = invited.some(({ nodeId }) => earlier.some((one) => one.nodeId === nodeId))
   if (adminToken !== undefined || (invited.length > 0 && !hasRun))
-    return ['Bring it to the machines:', loop(invited), `  ${WAIT}`]
+    return ['Bring it to the machines:', loop(invited, 'docker compose up -d --remove-orphans'), `  ${WAIT}`]
   return [
     'Update one machine at a time:',
     loop(
       machines.toSorted((one, other) => Number(earlier.some(isAt(one))) - Number(earlier.some(isAt(other)))),
+      `sh ${UPDATE_FILE}`,
       ` && ${WAIT} || break`,
     ),
     `If a machine has yet to start, or to get a new key, leave out "&& ${WAIT} || break", and run that at the end.`,

@@ -4,6 +4,7 @@ import { IMAGE_FOLDER, type Image } from './image.ts'
 import { CA_FILE, type Machine, MESH_PORT, urlOf } from './machines-file.ts'
 
 export const BACKUP_FILE = 'restore.backup'
+export const UPDATE_FILE = 'update.sh'
 
 export interface MachinePlan {
   readonly machine: Machine
@@ -12,6 +13,8 @@ export interface MachinePlan {
   readonly acme: string | undefined
   readonly hasCa: boolean
   readonly restores: boolean
+  /** The fingerprint of the settings that need a restart. */
+  readonly settings: string
 }
 
 /** A text for Compose, which replaces `$NAME`. */
@@ -22,6 +25,12 @@ const lines = (...parts: readonly (string | false)[]): string =>
   `${parts.filter((part) => part !== false).join('\n')}\n`
 
 const volumeOf = ({ nodeId }: Machine): string => `data-${nodeId.slice(-8).toLowerCase()}`
+
+/**
+ * Compose restarts a node whose variables change, and this path is one of them. Until then the node keeps its earlier file, so it
+ * survives a power cut even if the new one is bad.
+ */
+const settingsPath = (fingerprint: string): string => `/settings/node-${fingerprint}.toml`
 
 const container = ({ name, source }: Image): string =>
   lines(
@@ -45,7 +54,7 @@ const build = ({ source }: Image): string | false =>
       # Set it to use a mirror of the npm registry.
       args: { NPM_CONFIG_REGISTRY: "\${NPM_CONFIG_REGISTRY:-}" }`
 
-const setup = ({ machine, image, restores }: MachinePlan): string =>
+const setup = ({ machine, image, restores, settings }: MachinePlan): string =>
   lines(
     `  # The files here belong to you, and the node runs as a user of its own. This hands them over at each \`up\`, and ends.
   setup:
@@ -59,7 +68,8 @@ const setup = ({ machine, image, restores }: MachinePlan): string =>
     entrypoint: [sh, -ec]
     command:
       - |
-        install -C -o node -g node -m 600 -t /settings /config/*
+        find /config -type f ! -name node.toml -exec install -C -o node -g node -m 600 -t /settings {} +
+        install -C -o node -g node -m 600 /config/node.toml ${settingsPath(settings)}
         chown node: /backups`,
     restores &&
       `        # The node has the key of its invitation, and not that of the lost node.
@@ -73,7 +83,7 @@ const setup = ({ machine, image, restores }: MachinePlan): string =>
     restores && `      - ./${BACKUP_FILE}:/${BACKUP_FILE}:ro,z`,
   )
 
-const node = ({ machine, acme, hasCa }: MachinePlan): string => {
+const node = ({ machine, acme, hasCa, settings }: MachinePlan): string => {
   const { name, host, port } = machine
   const hasTls = acme === undefined
   return lines(
@@ -88,7 +98,8 @@ const node = ({ machine, acme, hasCa }: MachinePlan): string => {
     stop_grace_period: 1m
     env_file: invitation.env
     environment:
-      ROLLCALL_CONFIG: /settings/node.toml
+      # The name changes with each setting that needs a restart.
+      ROLLCALL_CONFIG: ${settingsPath(settings)}
       ROLLCALL_NODE_NAME: ${quoted(name)}
       ROLLCALL_NODE_ADDRESS: ${quoted(host)}
       ROLLCALL_NODE_DATA_DIR: /data
@@ -155,6 +166,13 @@ export const machineCompose = (plan: MachinePlan): string => {
     acme !== undefined && '  caddy:',
   )
 }
+
+export const UPDATE_SCRIPT = `# Brings this machine up to date with its folder. It leaves the running node alone unless the new one could start.
+set -e
+docker compose run --rm -T setup
+docker compose run --rm -T --no-deps node node check
+docker compose up -d --remove-orphans
+`
 
 export const caddyfile = (isPrivate: boolean): string =>
   lines(

@@ -21,7 +21,6 @@ import {
   readHandover,
   readStoredMembership,
 } from '@rollcall/node'
-import { loadConfig } from '@rollcall/node/config'
 import { equalBytes, type HostPort, type NodeId, nodeIdOf, parseNodeId } from '@rollcall/protocol'
 import { withBackups } from '../local/backup-failure.ts'
 import { isAffirmed } from '../output/confirm.ts'
@@ -41,8 +40,18 @@ import {
   saveMachines,
   urlOf,
 } from './machines-file.ts'
+import { fingerprintOfSettings } from './node-settings.ts'
 import { contextNameFor, saveContext } from './own-context.ts'
-import { BACKUP_FILE, caddyfile, GITIGNORE, machineCompose, NODE_TOML, POLICY_TOML } from './templates.ts'
+import {
+  BACKUP_FILE,
+  caddyfile,
+  GITIGNORE,
+  machineCompose,
+  NODE_TOML,
+  POLICY_TOML,
+  UPDATE_FILE,
+  UPDATE_SCRIPT,
+} from './templates.ts'
 import { acmeOf, CA_KEY_FILE, planTls, type Tls } from './tls.ts'
 
 export interface FolderChoices {
@@ -85,7 +94,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   const before = readMachines(folder)
   const saved = await readClusterKey(keyPath)
   requireFitFolder(folder, { before, saved, restore })
-  requireValidSettings(join(folder, SETTINGS_FILE))
+  const settings = fingerprintOfSettings(join(folder, SETTINGS_FILE))
   const isNew = before === undefined && saved === undefined
   const seed = generateSeed()
   const key = isNew ? clusterKeyOf(seed) : saved
@@ -153,6 +162,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
     await writeMachine(folder, machine, {
       image,
       tls,
+      settings,
       handover: key && (handover?.bytes ?? null),
       restores: machine.nodeId === restores,
     })
@@ -180,12 +190,6 @@ const requireFitFolder = (folder: string, { before, saved, restore }: Found): vo
     throw new UsageError(
       `${folder} has a cluster key, but no ${MACHINES_FILE}. Put that file back. To rebuild the cluster of this key instead, pass a backup as --restore; for a new cluster, name another folder.`,
     )
-}
-
-/** A mistake would otherwise show only when the nodes no longer start. */
-const requireValidSettings = (path: string): void => {
-  const loaded = existsSync(path) ? loadConfig({ config: path }, {}) : undefined
-  if (loaded?.ok === false) throw new UsageError(loaded.problems.join(' '))
 }
 
 /** A key that 0.5.0 has made has its handover in a file of its own. */
@@ -228,6 +232,8 @@ const isOfOtherNode = (keyPath: string, { nodeId }: Machine): boolean => {
 interface Contents {
   readonly image: Image
   readonly tls: Tls
+  /** Their fingerprint. */
+  readonly settings: string
   /** Null if the key has none. Undefined while the key is in the safe, and the file of an earlier run then stays. */
   readonly handover: Uint8Array | null | undefined
   readonly restores: boolean
@@ -236,7 +242,7 @@ interface Contents {
 const writeMachine = async (
   root: string,
   machine: Machine,
-  { image, tls, handover, restores }: Contents,
+  { image, tls, settings, handover, restores }: Contents,
 ): Promise<void> => {
   const folder = join(root, machine.name)
   const config = join(folder, 'config')
@@ -261,5 +267,6 @@ const writeMachine = async (
   if (!restores) await rm(join(folder, BACKUP_FILE), { force: true })
   replace(join(folder, 'invitation.env'), `ROLLCALL_JOIN=${machine.invitation}\n`)
   await writeImage(folder, image)
-  replace(join(folder, 'docker-compose.yml'), machineCompose({ machine, image, acme, hasCa, restores }))
+  replace(join(folder, 'docker-compose.yml'), machineCompose({ machine, image, acme, hasCa, restores, settings }))
+  replace(join(folder, UPDATE_FILE), UPDATE_SCRIPT)
 }
