@@ -139,7 +139,7 @@ test('a data directory of 6e4ca93 opens whole', async (t) => {
 
   const before = contentOf(dataDir)
   const { output } = await rollcall('node', 'check', '--data', dataDir)
-  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 7/)
+  assert.match(output, /store: format 1, \d+ entries; the next start migrates it to format 8/)
   assert.match(output, new RegExp(`inherited: ${new Owner('purged').id}: purged deregistration`))
   assert.deepEqual(contentOf(dataDir), before)
 

@@ -127,6 +127,7 @@ for (const [release, format] of [
   ['0.3.0', 4],
   ['0.4.0', 5],
   ['0.5.0', 6],
+  ['0.6.0', 7],
 ] as const) {
   test(`the store and the backups of ${release} have format ${format}, and only a start migrates them`, async (t) => {
     const { folder } = unpack(t, release)
@@ -140,7 +141,7 @@ for (const [release, format] of [
     await migrate(location)
     assert.deepEqual(await rowsOf(`${location}.format-${format}`), rows)
     const meta = await rowsOf(location, 'meta')
-    assert.deepEqual(meta.get('meta schema_version'), utf8('7'))
+    assert.deepEqual(meta.get('meta schema_version'), utf8('8'))
     assert.deepEqual(meta.get('meta migrated_from'), utf8(String(format)))
     for (const name of ['with-key', 'without-key', 'new']) {
       const { hasKey } = await restoreBackup(join(folder, `${name}.backup`), join(folder, name), { replace: false })
@@ -156,7 +157,7 @@ test('C4: a store that 0.2.0 converted from format 1 is still known as one of th
   await writeRows(location, [[['meta', utf8('migrated_from'), utf8('1')]]])
   await migrate(location)
   const meta = await rowsOf(location, 'meta')
-  assert.deepEqual([meta.get('meta migrated_from'), meta.get('meta schema_version')], [utf8('1'), utf8('7')])
+  assert.deepEqual([meta.get('meta migrated_from'), meta.get('meta schema_version')], [utf8('1'), utf8('8')])
 })
 
 for (const release of ['6e4ca93', 'b0feae96']) {

@@ -82,7 +82,7 @@ test('a truncated, modified or extended backup is rejected at any position', asy
     await assert.rejects(read(flipped), BackupError, `flipped at ${at}`)
   }
   await assert.rejects(read(Buffer.concat([whole, Buffer.of(0)])), hasCode('damaged'))
-  const newer = Buffer.concat([Buffer.from('rollcall backup 8\n'), whole.subarray('rollcall backup 7\n'.length)])
+  const newer = Buffer.concat([Buffer.from('rollcall backup 9\n'), whole.subarray('rollcall backup 8\n'.length)])
   await assert.rejects(read(newer), hasCode('too_new'))
 })
 

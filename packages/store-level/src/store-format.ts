@@ -4,7 +4,7 @@ import { storedKey } from './keys.ts'
 import type { ByteLevel } from './level-types.ts'
 
 /** Format that this release writes. A new layout needs the next number, a migration and a fixture. */
-export const STORE_FORMAT = 7
+export const STORE_FORMAT = 8
 
 export const FORMAT_KEY: Uint8Array = new TextEncoder().encode('schema_version')
 
