@@ -56,7 +56,8 @@ export const startCallingTeam = async (
 
   const asOperator = ['--data', founder.dataDir]
   const policyFile = join(folder, 'policy.toml')
-  writeFileSync(policyFile, `[log]\ncalls = true\n[teams.${TEAM}]\n`)
+  const open = '[access]\nread = "everyone"\n[registration]\npolicy = "open"\n'
+  writeFileSync(policyFile, `${open}[log]\ncalls = true\n[teams.${TEAM}]\n`)
   await until(60_000, 'the features of all nodes', () =>
     run(oldProgram, ['cluster', 'apply', policyFile, ...asOperator], founder),
   )

@@ -46,11 +46,11 @@ export const startRules = async (t: TestContext, { nodes, oldProgram, folder, te
   await until(60_000, 'the key', async () => !(await account.begin('keyed', { key: 'key-of-the-test' })).error)
   for (const service of ['boards', 'keyed']) {
     await assertAnswers(`${service}:whoami`, /^forbidden: .*approv/)
-    await asAdmin(oldProgram, `approve ${team}/${service}`, founder)
+    await asAdmin(oldProgram, `approve ${team}/${service} --yes`, founder)
   }
   await asAdmin(oldProgram, `allow ${team}/keyed:who* ${team}`, founder)
   await asAdmin(oldProgram, `watchers ${team}/keyed logins`, founder)
-  await asAdmin(oldProgram, `disable ${team}/boards:purge --reason before`, founder)
+  await asAdmin(oldProgram, `disable ${team}/boards:purge --reason before --no-strict`, founder)
 
   const assertKept = async (): Promise<void> => {
     // The next call then needs the refresh token, which works only once.

@@ -10,7 +10,7 @@ import { ManyServers } from '../e2e/support/many-servers.ts'
 import { Cluster, killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { mockEngine } from '../watcher/support/mock-engine.ts'
-import { builtRelease } from './build-release.ts'
+import { buildRelease, builtRelease } from './build-release.ts'
 
 const LOCAL = `
   import { McpServer } from '@modelcontextprotocol/server'
@@ -86,9 +86,11 @@ test('a fleet and single runs of the release keep their ids, records and history
     assert.deepEqual(await listed(commands.map((args) => desk.start(args))), before)
   }))
 
-test('a key that the release has published leaves the record, its id stays, and doctor names it until it is replaced', (t) =>
+test('a key that 0.5.0 has published leaves the record, its id stays, and doctor names it until it is replaced', (t) =>
   atBuiltDesk(async (desk) => {
-    const [release, cluster, servers] = await Promise.all([builtRelease(), Cluster.start(1), new ManyServers().start()])
+    // No later release publishes such a key, but the records keep it.
+    const built = buildRelease('0d8a0598', desk.path('release'))
+    const [release, cluster, servers] = await Promise.all([built, Cluster.start(1), new ManyServers().start()])
     t.after(() => Promise.all([cluster.stop(), servers.stop()]))
     const client = new RollcallClient({ registries: [cluster.node(0).url] })
     Object.assign(desk.environment, { ROLLCALL_REGISTRY_URL: cluster.node(0).url, KEY: 'made-up-key-1' })
