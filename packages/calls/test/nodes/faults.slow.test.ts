@@ -129,7 +129,7 @@ test('over stdio, each caller has a process, which harms no other and does not o
   assert.notEqual(...pids)
   assert.match((await cluster.command('call files')).stderr, /only its tools .*rollcall call files TOOL/)
   assert.match(await model.text('files:large', { megabytes: 100 }), /^payload_too_large: .*8 MiB/)
-  assert.match(await model.text('files:session'), /^session_ended: .*8 MiB/)
+  assert.doesNotMatch(await model.text('files:session'), /^session_ended/)
   pids.push(await pidAt(model, 'files'))
   const flooded = model.text('files:flood')
   for (let calls = 0; calls < 5; calls++) assert.equal(await pidAt(other, 'files'), pids[1])

@@ -3,8 +3,11 @@ import { Lines, parseMcpMessage } from '@rollcall/protocol'
 import { MESSAGE_BYTES_MAX, type Part, tooMuch } from './channel.ts'
 
 /** @throws TooMuch */
-export async function* eventsIn(pieces: AsyncIterable<string>, max = MESSAGE_BYTES_MAX): AsyncGenerator<Part> {
-  const collected = new Lines(max)
+export async function* eventsIn(
+  pieces: AsyncIterable<string>,
+  max = MESSAGE_BYTES_MAX,
+  collected: Pick<Lines, 'push'> = new Lines(max),
+): AsyncGenerator<Part> {
   let [event, chars, endedWithReturn]: [string[], number, boolean] = [[], 0, false]
   for await (const piece of pieces) {
     // The two characters of one line ending can arrive apart.

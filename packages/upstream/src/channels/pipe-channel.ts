@@ -10,8 +10,10 @@ import {
   NotSent,
   type Outgoing,
   type Receiver,
+  tooMuch,
   untilAborted,
 } from './channel.ts'
+import { isTooLong } from './short-lines.ts'
 
 export interface Pipe {
   /** Rejects with `NotSent` if the server has provably not got the line. */
@@ -30,7 +32,7 @@ interface Waiting {
   readonly request: McpMessage | undefined
   readonly receiver: Receiver
   readonly takesStream: boolean
-  readonly finish: () => void
+  readonly finish: (failure?: Error) => void
 }
 
 /** Of the messages that wait for the client's next request. */
@@ -63,10 +65,11 @@ export class PipeChannel implements Channel {
     // A client that listens again has lost its earlier stream, although that may not have closed yet.
     if (message === undefined) this.#find((request) => request === undefined)?.finish()
     const takesStream = acceptsStream(headers)
-    let finish = (): void => undefined
-    const waiting: Waiting = { request: message, receiver, takesStream, finish: () => finish() }
+    let finish: Waiting['finish'] = () => undefined
+    const waiting: Waiting = { request: message, receiver, takesStream, finish: (failure) => finish(failure) }
     const answered = new Promise<void>((resolve, reject) => {
-      finish = () => {
+      finish = (failure) => {
+        if (failure !== undefined) return reject(failure)
         this.#waiting.delete(waiting)
         resolve()
       }
@@ -95,6 +98,7 @@ export class PipeChannel implements Channel {
 
   #route(message: McpMessage): void {
     const waiting = message.method === undefined ? this.#askerOf(message) : this.#listenerFor(message)
+    if (isTooLong(message)) return waiting?.finish(tooMuch())
     if (waiting !== undefined) void waiting.receiver.onPart({ message })
     if (message.method === undefined) waiting?.finish()
     else if (waiting === undefined && subjectOf(message) === undefined) this.#enqueue(message)

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { EndpointFault, pause, systemClock } from '@rollcall/client'
-import { Lines, parseMcpMessage } from '@rollcall/protocol'
+import { parseMcpMessage } from '@rollcall/protocol'
 import { ArrivingResult } from '../held-results.ts'
 import { startCommand } from '../process/command.ts'
 import { type GuardedContainer, guardContainer } from '../process/container.ts'
@@ -16,6 +16,7 @@ import { namedSecrets } from '../secrets.ts'
 import { BrokenSource, Exited, MESSAGE_BYTES_MAX, NotSent, tooMuch } from './channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'
 import { passToLog } from './server-log.ts'
+import { ShortLines } from './short-lines.ts'
 
 export interface ProcessOptions extends EnvironmentOptions {
   readonly secrets?: readonly string[] | undefined
@@ -61,7 +62,7 @@ export class ProcessPipe implements Pipe {
     if (child.stderr !== null) passToLog(child.stderr, name, secrets)
     let lastOutput = ''
     child.stderr?.on('data', (piece: string) => (lastOutput = (lastOutput + piece).slice(-LAST_OUTPUT_CHARS)))
-    const collected = new Lines(MESSAGE_BYTES_MAX)
+    const collected = new ShortLines(MESSAGE_BYTES_MAX)
     const result = new ArrivingResult()
     child.stdout?.once('close', () => result.end())
     child.stdout?.setEncoding('utf8').on('data', (piece: string) => {

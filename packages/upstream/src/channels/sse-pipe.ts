@@ -1,16 +1,18 @@
 /** The transport of revision 2024-11-05: one stream has all that the server says, and names the URL for what it is told. */
 import { EndpointFault } from '@rollcall/client'
-import { NotSent } from './channel.ts'
+import { MESSAGE_BYTES_MAX, NotSent } from './channel.ts'
 import { eventsIn, fieldOf } from './events.ts'
 import { type HttpEndpoint, sendOnce } from './http-channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'
+import { ShortLines } from './short-lines.ts'
 
 export const ssePipe = (fetcher: HttpEndpoint, listener: PipeListener): Pipe => {
   const ending = new AbortController()
   const { signal } = ending
   const follow = async (onEndpoint: (url: string) => void): Promise<never> => {
     const response = await sendOnce(fetcher, fetcher.url, { headers: { accept: 'text/event-stream' }, signal })
-    for await (const part of eventsIn(response.text(), fetcher.messageBytesMax)) {
+    const max = fetcher.messageBytesMax ?? MESSAGE_BYTES_MAX
+    for await (const part of eventsIn(response.text(), max, new ShortLines(max))) {
       if (part.message !== undefined) listener.onMessage(part.message)
       else if (fieldOf(part, 'event') === 'endpoint') onEndpoint(ownUrl(fieldOf(part, 'data') ?? '', fetcher.url))
     }
