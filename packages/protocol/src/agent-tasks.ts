@@ -75,6 +75,8 @@ export interface TaskStep {
   readonly id?: string | undefined
   /** The cursor of the last chunk that the program has. */
   readonly after?: string | undefined
+  /** An earlier try of this answer may have reached the agent. */
+  readonly isRepeat?: boolean | undefined
 }
 
 /** The call that finds a task lost may be the one that has begun it. */

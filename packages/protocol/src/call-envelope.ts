@@ -132,9 +132,9 @@ const sessionIn = (fields: JsonObject): CallEnvelope['session'] | undefined => {
   return { kind, name, isModel: isModel === true, definition, onlyReads, holder, task }
 }
 
-const stepIn = ({ kind: given, id, after }: JsonObject): TaskStep | undefined => {
+const stepIn = ({ kind: given, id, after, isRepeat }: JsonObject): TaskStep | undefined => {
   const kind = TASK_STEPS.find((one) => one === given)
-  return kind && { kind, id: optionalText(id), after: optionalText(after) }
+  return kind && { kind, id: optionalText(id), after: optionalText(after), isRepeat: isRepeat === true }
 }
 
 /** Returns undefined if it is invalid. */

@@ -19,3 +19,21 @@ test('R14b: a question in an artifact, as LangGraph asks it, is answered after a
   await call({ task, message: 'yes' }, undefined, 'answer')
   assert.deepEqual([(await call({ task }, undefined, 'follow')).texts, messages], [['Shipped'], 2])
 })
+
+test('R14b: after a restart, a repeated answer is not sent to an agent that cannot say whether it has it', async (t) => {
+  const question = stored('INPUT_REQUIRED', {}, 'Pay?')
+  const answers = []
+  const answer = ({ method, params }) => {
+    if (method === 'GetTask') return question
+    if (params.message.taskId === undefined) return [{ task: question }]
+    answers.push(params.message.parts[0].text)
+    return [status('COMPLETED', 'Paid')]
+  }
+  const { call, restart } = await scriptedAgent(t, answer, { lasts: true })
+  const { task } = await call({ message: 'Order' })
+  restart()
+  const { failure } = await call({ task, message: 'Yes' }, undefined, 'answer', true).catch((error) => error)
+  assert.deepEqual([failure?.ran, answers], ['maybe', []])
+  await call({ task, message: 'Yes' }, undefined, 'answer')
+  assert.deepEqual(answers, ['Yes'])
+})

@@ -60,6 +60,11 @@ const AFTER = field.text(CURSOR_CHARS_MAX, {
   description: 'The cursor of the last event. Without it, all chunks come.',
 })
 
+const REPEAT = field.flag({
+  description:
+    'An earlier try may have reached the agent. If nobody can tell whether it has, the answer fails and is not sent again.',
+})
+
 const STREAM = field.flag({
   description:
     'Answers 200 at once, with lines of JSON: events of the type status and empty lines, then the state or an error.',
@@ -210,18 +215,18 @@ export const taskRoutes = (tools: Tools): readonly Route[] => {
       ...STEP,
       id: 'answerTask',
       endpoint: 'POST /v1/tasks/answer',
-      body: inBody({ id: ID, task: TASK, arguments: ARGUMENTS, after: AFTER, stream: STREAM }),
+      body: inBody({ id: ID, task: TASK, arguments: ARGUMENTS, after: AFTER, repeat: REPEAT, stream: STREAM }),
       docs: {
         ...DOCS,
         summary: "Answer an agent's question",
         description:
-          'The arguments are message, data or both. With the id that came with the question, the answer reaches only that question, so it is safe to repeat. With the id that came with the end, it starts a new task in the same conversation.',
+          'The arguments are message, data or both. With the id that came with the question, the answer reaches only that question, so it is safe to send again with repeat. With the id that came with the end, it starts a new task in the same conversation.',
       },
       handler: (call) => {
-        const { task, after, arguments: given } = call.body
+        const { task, after, repeat: isRepeat, arguments: given } = call.body
         if (!given.message && !given.data) return invalidField('arguments', 'message, data or both')
         const text = withTextAt(writtenArguments(call.request, given).text, ['task'], JSON.stringify(task))
-        return take(call, call.body, { kind: 'answer', id: task, after }, { text, value: { ...given, task } })
+        return take(call, call.body, { kind: 'answer', id: task, after, isRepeat }, { text, value: { ...given, task } })
       },
     }),
     route({

@@ -42,7 +42,7 @@ export interface TaskIo {
 export const sendMessage = (
   transport: CallTransport,
   path: string,
-  to: { readonly id: string; readonly task?: string; readonly after?: string },
+  to: { readonly id: string; readonly task?: string; readonly after?: string; readonly repeat?: true },
   input: TaskInput,
   { signal, onStatus }: StatusOptions,
 ): Promise<Line> => {
@@ -134,7 +134,13 @@ export class Task {
     const isRepeatable = ![undefined, SEEN_END].includes(parseHandle(this.#id)?.seen)
     for (let mayBeSent = false; ;) {
       try {
-        const line = await sendMessage(this.#io.transport, '/v1/tasks/answer', to, input, options)
+        const line = await sendMessage(
+          this.#io.transport,
+          '/v1/tasks/answer',
+          mayBeSent ? { ...to, repeat: true } : to,
+          input,
+          options,
+        )
         if (wasOver) this.#cursor = ''
         this.#step(line)
         return mayBeSent || line.value.sent !== false

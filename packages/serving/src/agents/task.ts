@@ -35,7 +35,7 @@ import { AgentError } from './answers.ts'
 import { answerTo } from './questions.ts'
 import { type Mark, type Report, seenOf, UNSEEN } from './report.ts'
 import { IDLE_STREAMS, type Outcome, type TaskMemory } from './task-memory.ts'
-import { asksTheSame, hasAnswer, Turn } from './turn.ts'
+import { asksTheSame, hasAnswer, Turn, tellsOfAnswers } from './turn.ts'
 import type { Task, Update } from './updates.ts'
 
 export interface Wait {
@@ -54,6 +54,8 @@ export interface Answering {
   readonly isSealed: boolean
   /** A program may repeat an answer, so that is only for the question in its id. And its result has the artifacts of all turns. */
   readonly isProgram: boolean
+  /** An earlier try may have reached the agent. */
+  readonly isRepeat: boolean
 }
 
 export interface TaskInit {
@@ -81,6 +83,11 @@ const UNANSWERED_MS = 300_000
 const BUSY = notRun(
   'validation_failed',
   'the task is still running, so the message was not sent; wait for it, or cancel it',
+)
+
+const MAY_HAVE_ANSWER = mayHaveRun(
+  'agent_error',
+  'the agent may already have this answer, so it was not sent again: its watcher has restarted, and the agent keeps no history. Follow the task, and answer again if it still asks',
 )
 
 const SILENT: Report = {
@@ -116,6 +123,8 @@ export class AgentTask implements FollowedTask {
   #heardMs = 0
   /** The agent cannot be asked for its outcome again: it was a plain message, or an error. */
   #hasOwnEnd = false
+  /** Another watcher, or this one before a restart, may have sent the latest message. */
+  #isTakenUp = false
   /** The last question that the caller was shown. */
   #shown: Mark | undefined
   /** The question that the latest message has answered. No further message may answer it, unless that one has not arrived. */
@@ -173,6 +182,7 @@ export class AgentTask implements FollowedTask {
     // An agent that counts its tasks gives the same id to another caller after its restart.
     const isStored = task !== undefined && ['', contextId].includes(task.contextId)
     ;[this.#turn, this.isOver, this.#hasOwnEnd] = [new Turn(isStored ? taskId : '', contextId), hasSeenEnd, !isStored]
+    this.#isTakenUp = true
     // A conversation can go on without its last task, but only at the agent that has had it.
     return isStored || (hasSeenEnd && isFromHere)
   }
@@ -208,6 +218,7 @@ export class AgentTask implements FollowedTask {
     // Only an answer ends a question, so a stored task that still works is behind its stream.
     const isBehind = report === undefined && shown?.state === 'input_required' && !(task && hasAnswer(task))
     if (shown !== undefined && (task === undefined || isBehind || asksTheSame(shown, report?.mark))) {
+      if (answering.isRepeat && this.#isTakenUp && !(task && tellsOfAnswers(task))) throw new Refused(MAY_HAVE_ANSWER)
       const turn = new Turn(before.taskId, before.contextId, report?.mark ?? shown)
       if (isProgram && task !== undefined) turn.keep(task)
       this.#shown = shown
@@ -316,6 +327,7 @@ export class AgentTask implements FollowedTask {
     ;[this.#turn, this.#request, this.#progress, this.#hasOwnEnd, this.isOver] = [turn, request, '', false, false]
     ;[this.#answered, this.#shown] = [this.#shown, undefined]
     this.#askingMs = Number.NEGATIVE_INFINITY
+    this.#isTakenUp = false
     for (const kept of [this.#memory.unseen, this.#memory.seen]) kept.delete(this)
     const said = { parts, taskId, contextId, referenceTaskIds: earlier === '' ? [] : [earlier] }
     const follow = async (): Promise<void> => {

@@ -38,6 +38,7 @@ export interface TaskCall extends Wait {
   readonly values: JsonObject
   /** Present for a program. */
   readonly step?: TaskStep['kind'] | undefined
+  readonly isRepeat?: boolean | undefined
   /** Gets an id that outlasts this watcher, as soon as a new task has one, or a follower has a worse one. */
   readonly onId: (id: string) => void
 }
@@ -77,7 +78,12 @@ export class AgentTasks {
     const { caller, step, signal: left } = call
     const given = parseHandle(handle)
     if (handle !== undefined && given === undefined) throw new Refused(UNKNOWN_TASK)
-    const answering = { seen: given?.seen, isSealed: given?.seal !== undefined, isProgram: step !== undefined }
+    const answering = {
+      seen: given?.seen,
+      isSealed: given?.seal !== undefined,
+      isProgram: step !== undefined,
+      isRepeat: call.isRepeat === true,
+    }
     let [own, told]: [string, string | undefined] = [given?.own ?? '', undefined]
     return following([left], async (ending) => {
       if (step !== 'follow') void pause(this.#clock, AGENT_TOOL.waitMs, ending.signal).then(() => ending.abort())

@@ -41,6 +41,10 @@ export const hasAnswer = ({ status: { state, message }, history }: Task): boolea
   history.at(-1)?.isOfUser === true &&
   history.some(({ id, isOfUser }) => id === message.id && !isOfUser)
 
+/** Returns true if `hasAnswer` would notice an answer to the present question. */
+export const tellsOfAnswers = ({ status, history }: Task): boolean =>
+  status.message.id !== '' && history.some(({ isOfUser }) => isOfUser)
+
 export class Turn {
   /** Both are empty until the agent has named them. */
   taskId: string

@@ -12,7 +12,7 @@ import { ChunkFeed, type Made } from './chunk-feed.ts'
 export const agentStep = async (
   { envelope, access, write, keys }: Admitted,
   agent: CalledAgent,
-  { kind, after }: TaskStep,
+  { kind, after, isRepeat }: TaskStep,
   signal: AbortSignal,
 ): Promise<JsonObject> => {
   const writer = new ChunkWriter(new ChunkFeed(after), { write, keys }, signal)
@@ -23,6 +23,7 @@ export const agentStep = async (
       caller: envelope.caller,
       values: objectAt(envelope.message?.params, 'arguments'),
       step: kind,
+      isRepeat,
       signal,
       onId: (task) => void write({ task }),
       onProgress: (message) => void write({ progress: { progress: ++progress, message } }),

@@ -62,7 +62,7 @@ export const scriptedAgent = async (
     tasks.stop()
     server.close().closeAllConnections()
   })
-  const call = async (values, onProgress = () => undefined, step = undefined) => {
+  const call = async (values, onProgress = () => undefined, step = undefined, isRepeat = false) => {
     const signal = AbortSignal.timeout(60_000)
     const { report, id, wantsCancel } = await agent.call({
       caller: 'ann',
@@ -70,6 +70,7 @@ export const scriptedAgent = async (
       signal,
       onProgress,
       step,
+      isRepeat,
       onId: () => undefined,
     })
     const result = resultOf(report, id, wantsCancel)

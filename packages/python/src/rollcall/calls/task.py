@@ -112,7 +112,8 @@ class HeldTask:
             return False
         patience = Patience(self._transport.io, self._patience)
         was_over = self._has_ended()
-        body = body_of(arguments_of(input), id=self.target, task=self.id, after="" if was_over else self._cursor)
+        to = {"id": self.target, "task": self.id, "after": "" if was_over else self._cursor}
+        body = body_of(arguments_of(input), **to)
         # The watcher gives such an answer only to the question in the id.
         is_repeatable = ID_WITH_QUESTION.fullmatch(self.id) is not None
         may_be_sent = False
@@ -125,6 +126,7 @@ class HeldTask:
                     error.ran = "maybe"
                     if not is_repeatable:
                         raise
+                    body = body_of(arguments_of(input), **to, repeat=True)
                 await patience.outlast(error)
             else:
                 if was_over:
