@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, type TestContext, test } from 'node:test'
-import { type EntityFields, generateSeed, nobleSigner, RollcallClient, systemClock } from '@rollcall/client'
+import { generateSeed, nobleSigner, RollcallClient, systemClock } from '@rollcall/client'
 import { readKeyFile } from '@rollcall/identity/node'
 import {
   canonicalJson,
@@ -128,7 +128,7 @@ test('run restarts with a stored URL that has a password', (t) =>
     assert.doesNotMatch(JSON.stringify(await running.ended), /made-up/)
   }))
 
-test('V2: a value of another type in a field that release 0.1.0 ignored is named in a warning', async () => {
+test('V2: a value of another type is refused, and named in a warning in the form of Zynd', async () => {
   const fields = {
     labels: { replicas: 3, env: 'prod' },
     tools: ['search', { name: 'fetch' }],
@@ -137,18 +137,17 @@ test('V2: a value of another type in a field that release 0.1.0 ignored is named
     observed_by: 7,
     relay_allow: true,
   }
-  const warnings: string[] = []
-  const [client, agent] = [newClient(warnings), new ZyndAgent('types')]
+  const [client, agent] = [newClient([]), new ZyndAgent('types')]
   const named = (texts: unknown): string[] => textsIn(texts as Json).map((text) => text.split(' ')[0] ?? '')
   // The client sends tools beside the signed text, and Zynd's form has them in it.
-  for (const outcome of ['registered', 'updated']) {
-    const ensured = await client.ensure({ name: 'types', ...fields } as unknown as EntityFields)
-    const { labels, tools, instructions, transport } = ensured.entity
-    assert.deepEqual(
-      [ensured.outcome, labels, tools, instructions, transport],
-      [outcome, { env: 'prod' }, [{ name: 'fetch' }], undefined, undefined],
-    )
-    assert.deepEqual(named(warnings.splice(0)), Object.keys(fields))
+  for (const write of ['registration', 'update']) {
+    for (const [field, value] of Object.entries(fields))
+      await assert.rejects(
+        client.ensure({ name: 'types', [field]: value }),
+        { code: 'validation_failed', details: { field } },
+        write,
+      )
+    await client.ensure({ name: 'types' })
   }
   assert.equal((await agent.register(url)).status, 201)
   assert.deepEqual(named((await agent.update(url, fields)).body.warnings), Object.keys(fields))
@@ -173,12 +172,6 @@ test('V2: labels, a transport and a watcher beyond their limits are kept, with a
       new RegExp(`^${field} has [^;]*(?:; expected [^;]*)?; the value is kept anyway$`),
     )
   }
-  const { entity } = await client.ensure({
-    name: 'beyond',
-    labels: { ...many, replicas: 3 },
-  } as unknown as EntityFields)
-  assert.deepEqual(entity.labels, many)
-  assert.match(String(warnings), /^labels has a value for replicas .* absent,labels has 65 entries.* kept anyway$/)
 })
 
 test('a URL or a key of a label that only some callers can use is kept, with a warning', async () => {

@@ -34,8 +34,8 @@ export interface FieldDeclaration<T = unknown> {
   /** Only the answer about a single entity shows the value. */
   readonly isDetail?: true
   /**
-   * Returns the part of a value that has the right type, or null. The rest gets a warning and no refusal, because release
-   * 0.1 ignored the field, and its programs may use the name for something else. `type.read` must skip the same parts.
+   * Returns the part of a value that has the right type, or null. In Zynd's form the rest gets a warning and no refusal, because
+   * its registry lacks the field, and its programs may use the name for something else. `type.read` must skip the same parts.
    */
   readonly usable?: (value: Json) => Json
 }
@@ -158,6 +158,14 @@ export const PROFILE_FIELDS = Object.keys(FIELDS) as readonly ProfileField[]
 export const OPTIONAL_FIELDS = Object.keys(OPTIONAL) as readonly OptionalField[]
 export const MERGED_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.slice(0, FIRST_FIELDS)
 export const LONG_FIELDS: readonly ProfileField[] = PROFILE_FIELDS.filter((field) => FIELDS[field].isLong)
+
+/** Returns a failure if all or a part of a value would count as absent. Only clients in Zynd's form may send such a value (V2). */
+export const typeProblem = (field: ProfileField, value: Json): Failure | undefined => {
+  const { type, usable } = FIELDS[field]
+  const problem = usable && type.problem(value, field)
+  // What is left may still exceed a limit, which is another matter.
+  return problem?.message === (usable && type.problem(usable(value), field))?.message ? undefined : problem
+}
 
 /** Returns the reason for rejecting the value that a client gives a field, or undefined. */
 export const fieldProblem = (field: ProfileField, value: Json): Failure | undefined => {

@@ -6,7 +6,7 @@ import {
   parseJsonObject,
   textsIn,
 } from './canonical-json.ts'
-import { type ContentSlot, contentRefIn } from './content.ts'
+import { type Content, type ContentSlot, contentRefIn } from './content.ts'
 import { type DeveloperId, developerIdOf, type EntityType } from './ids.ts'
 import { parseKey, parseSignature } from './keys.ts'
 import {
@@ -17,6 +17,7 @@ import {
   PROFILE_FIELDS,
   type ProfileField,
   type ProfileMembers,
+  typeProblem,
 } from './profile-fields.ts'
 import { oncePerObject } from './recent-json.ts'
 import { type Failure, fail, ok, type Result } from './result.ts'
@@ -95,6 +96,19 @@ export const profileProblem = (body: JsonObject): Failure | undefined => {
     // `admitContents` validates what a reference names.
     const isAbsent = value === undefined || (FIELDS[field].isLong === true && contentRefIn(value) !== undefined)
     const problem = isAbsent ? undefined : fieldProblem(field, value)
+    if (problem !== undefined) return problem
+  }
+  return undefined
+}
+
+/** Returns the reason for rejecting a native operation in which a field has a value of another type. @param sent its contents. */
+export const wrongTypeIn = (body: JsonObject, sent: readonly Content[] = []): Failure | undefined => {
+  for (const field of PROFILE_FIELDS) {
+    const given = body[field]
+    if (given === undefined || FIELDS[field].usable === undefined) continue
+    const named = FIELDS[field].isLong === true ? contentRefIn(given) : undefined
+    const value = named === undefined ? given : sent.find(({ hash }) => hash === named.hash)?.parse()
+    const problem = typeProblem(field, value ?? null)
     if (problem !== undefined) return problem
   }
   return undefined

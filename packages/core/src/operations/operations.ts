@@ -34,6 +34,7 @@ import {
   registrant,
   signedFields,
   UPDATE_MEMBERS,
+  wrongTypeIn,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
 import { completeEntry } from '../contents/complete.ts'
@@ -75,6 +76,8 @@ export const register = (context: StepContext, operation: Operation, sent?: read
   if (!accepted.ok) return accepted
   const profile = parseProfile(content.value.body)
   if (!profile.ok) return profile
+  const wrongType = operation.form === 'native' ? wrongTypeIn(content.value.body, sent) : undefined
+  if (wrongType !== undefined) return wrongType
   const isInstance = profile.value.serviceProof !== undefined
   if (isInstance && operation.form !== 'native')
     return fail('form_mismatch', "service_proof needs the native form, because Zynd's signature does not cover it")
@@ -104,6 +107,8 @@ export const update = (context: StepContext, event: EntityOperation): OperationR
     const { entity_id: _, ...fields } = content.body
     const fixed = fields.service_proof === undefined ? identityFieldIn(fields) : 'service_proof'
     if (fixed !== undefined) return fail('validation_failed', `${fixed} identifies the instance and cannot be updated`)
+    const wrongType = wrongTypeIn(content.body, event.contents)
+    if (wrongType !== undefined) return wrongType
   }
   if (fieldsSet(content.body).length === 0 && hasOnly(UPDATE_MEMBERS, content.body))
     return ok({ id: record.id, timeMs: record.updatedAtMs })
