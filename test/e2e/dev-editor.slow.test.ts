@@ -85,6 +85,11 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
         const refused = await desk.call(['call', 'files', 'about', ...at], { HOME: desk.path('another-user') })
         assert.match(refused.stderr, /needs one\. .*Send a valid token/)
         await dev.printed(/missing does not work: .*no such program.*watcher\.log/, 60_000)
+        if (isFirst) {
+          writeFileSync(imported, JSON.stringify({ servers: { ...servers, missing: undefined, all: undefined } }))
+          const listed = async () => (await fetch(`${at[1]}/v1/services/dev/missing`)).status
+          await until(60_000, 'the end of a server that has left the file', async () => (await listed()) === 404)
+        }
       } finally {
         // The node is paused, as for a try of the failure detection.
         const node = /node-1 .*\(pid (\d+)\)/.exec(dev.stdout)

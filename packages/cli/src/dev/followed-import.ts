@@ -58,6 +58,11 @@ export class FollowedImport {
     return this.#current
   }
 
+  /** The names of all servers that were imported into this data folder, also in earlier runs. */
+  get everListed(): readonly string[] {
+    return this.#ids.names
+  }
+
   get hasChanged(): boolean {
     return [...this.#stamps].some(([path, stamp]) => stampOf(path) !== stamp)
   }

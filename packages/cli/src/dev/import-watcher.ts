@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { RollcallClient, RollcallError } from '@rollcall/client'
+import { serviceNameOf } from '@rollcall/protocol'
 import { lacksTools } from '../import/callable.ts'
 import type { Child } from './child.ts'
 import { EditorReport, serviceOf } from './editor-report.ts'
@@ -30,6 +31,8 @@ export class ImportWatcher {
   #report: EditorReport | undefined
   #importing: Promise<void> | undefined
   #importedMs = 0
+  /** Has removed the services of the servers that this import lacks. */
+  #tidied: unknown
 
   constructor(init: ImportWatcherInit) {
     this.#init = init
@@ -72,8 +75,9 @@ export class ImportWatcher {
       this.#importing = this.#importAgain().finally(() => {
         this.#importing = undefined
       })
-    if (this.#report === undefined) return
     try {
+      if (this.#tidied !== followed.current) await this.#removeLeftovers()
+      if (this.#report === undefined) return
       const client = new RollcallClient({ registries: [url], deadlineMs: 1_000 })
       const { services } = await client.services({ developer: TEAM, limit: SERVICES_MAX })
       for (const line of this.#report.linesFor(followed.current, { services, entities })) print(line)
@@ -81,6 +85,23 @@ export class ImportWatcher {
       // The last line of the screen says that the node does not answer.
       if (!(error instanceof RollcallError)) throw error
     }
+  }
+
+  /** The watcher deregisters the instance of a server that has left the file, but its service would stay in the list. */
+  async #removeLeftovers(): Promise<void> {
+    const { followed, team, dataDir, url } = this.#init
+    const { current } = followed
+    const wanted = current.servers.map(({ draft }) => serviceOf(draft))
+    const gone = followed.everListed.map((name) => serviceNameOf(TEAM, name)).filter((name) => !wanted.includes(name))
+    if (gone.length > 0 && existsSync(tokenFileOf(dataDir, 'watcher'))) {
+      const client = new RollcallClient({ registries: [url], deadlineMs: 1_000 })
+      const { services } = await client.services({ developer: TEAM, limit: SERVICES_MAX })
+      const left = services.filter(({ name }) => gone.includes(name))
+      const empty = left.filter(({ counts }) => counts.total + counts.stopped === 0)
+      await Promise.allSettled(empty.map(({ name }) => team.run(['service', 'remove', `${TEAM}/${name}`], 'watcher')))
+      if (left.length > 0) return
+    }
+    this.#tidied = current
   }
 
   /** Returns true if a restricted server that did not tell its tools now does. */

@@ -22,6 +22,11 @@ export class ServerIds {
     for (const [name, places] of Object.entries(saved ?? {})) this.#places.set(name, textsIn(places))
   }
 
+  /** As they are listed. */
+  get names(): readonly string[] {
+    return [...this.#places].flatMap(([name, places]) => places.map((_, at) => (at === 0 ? name : `${name}-${at + 1}`)))
+  }
+
   /** Returns undefined for the first server of its name. */
   idOf(draft: Draft): string | undefined {
     const own = [draft, ...draft.twins].map((one) => this.#placeOf(one))

@@ -6,6 +6,7 @@ import { pause, RollcallClient, reasonOf, systemClock } from '@rollcall/client'
 import { tokenTextOf, writeUserFile } from '@rollcall/identity/node'
 import { clusterRemove } from '../commands/cluster-remove.ts'
 import { serviceDisable } from '../commands/service-disable.ts'
+import { serviceRemove } from '../commands/service-remove.ts'
 import { teamCreate } from '../commands/team-create.ts'
 import { teamToken } from '../commands/team-token.ts'
 import { latestTokenIn } from '../credentials/token-text.ts'
@@ -23,7 +24,7 @@ const RETRY_MS = 500
 const COMMANDS: Commands = {
   '': {
     team: { about: '', verbs: { create: teamCreate, token: teamToken } },
-    service: { about: '', verbs: { disable: serviceDisable } },
+    service: { about: '', verbs: { disable: serviceDisable, remove: serviceRemove } },
     cluster: { about: '', verbs: { remove: clusterRemove } },
   },
 }
