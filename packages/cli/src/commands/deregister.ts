@@ -1,10 +1,38 @@
+import { type RollcallClient, RollcallError } from '@rollcall/client'
 import { nativeSigner } from '@rollcall/identity/node'
+import { type EntityId, objectAt } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
 import type { Context } from '../program/context.ts'
-import { UsageError } from '../program/failure.ts'
+import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { ENTITY_OR_OWN, findEntityToChange } from '../remote/find-entity.ts'
+
+/** A watcher registers again whatever its source has. @throws CommandError */
+const refuseIfWatched = async (client: RollcallClient, id: EntityId): Promise<void> => {
+  const name = await runningWatcherOf(client, id)
+  if (name === undefined) return
+  throw new CommandError({
+    code: 'watched',
+    exit: EXIT.failed,
+    message: `${id} was not deregistered, because the watcher ${name} runs, and would register it again at once`,
+    remedy: `Take it out of the watcher's file, or remove its container or labels, and the watcher deregisters it. Or stop the watcher first. To stop only its calls, use \`rollcall service disable\`.`,
+  })
+}
+
+const runningWatcherOf = async (client: RollcallClient, id: EntityId): Promise<string | undefined> => {
+  try {
+    const { observed_by: name, watcher_proof: proof } = await client.get(id)
+    const { entity_id: watcher } = objectAt(proof)
+    if (typeof watcher !== 'string') return undefined
+    const { status, suspect } = await client.get(watcher)
+    return status === 'active' && suspect !== true ? String(name) : undefined
+  } catch (error) {
+    // The deregistration needs no right to read, and reports by itself what is missing.
+    if (error instanceof RollcallError && !error.retryable) return undefined
+    throw error
+  }
+}
 
 /** `rollcall deregister`: deregisters an entity, signed with the key of the entity or of its developer. */
 export const deregister = (command: Command) => {
@@ -25,6 +53,7 @@ export const deregister = (command: Command) => {
     const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
     const id = await findEntityToChange(context, text)
     const client = context.client(signer)
+    await refuseIfWatched(client, id)
     await context.change(`deregistered ${id}`, client.deregister(id, { by: signsFor(signer, id) }))
     context.result({ json: { entity_id: id, status: 'deregistered' }, quiet: [id], human: [`deregistered ${id}`] })
   }
