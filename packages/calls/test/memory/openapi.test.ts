@@ -194,6 +194,20 @@ test("a call runs with its caller's own key", async () => {
   }
 })
 
+test('a key that the API refuses with 401 shows as refused, also after the open document is read again', async () => {
+  const api = await startApi({ '/orders/7': (response) => response.writeHead(401).end() })
+  await offer('refusing', api, { headers: { 'X-Key': `\${caller.secret}` }, interval: '1s', refresh: '5s' })
+  for (const token of [support, payments]) {
+    await post('/v1/connections', JSON.stringify({ service: 'payments/refusing', key: 'key-that-has-ended' }), token)
+    assert.equal((await call('refusing:get_order', { id: 7 }, token)).error, 'login_required')
+    const readings = () => api.requests.filter(({ url }) => url === '/openapi.json').length
+    const before = readings()
+    await eventually('two readings', async () => readings() > before + 1)
+    const { stdout } = await cluster.command('info payments/refusing', { ROLLCALL_TOKEN: token })
+    assert.match(stdout, /^for you +Your key no longer works there\. Connect it again\./m)
+  }
+})
+
 test('a changed document changes the tools, and a broken one keeps them', async () => {
   const api = await startApi()
   const watcher = await offer('changing', api, { interval: '1s', refresh: '5s' })

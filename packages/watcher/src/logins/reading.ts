@@ -17,7 +17,9 @@ export const readWithLogin = async (probe: Probe, logins: ServerLogins, signal: 
   const access = new WatcherAccess(logins, credential)
   const found = withoutSecrets(await probe.read(signal, access), access.secrets)
   if (kind === undefined || signal.aborted) return found
-  if (credential !== undefined && (found.outcome === 'answers' || access.wasRefused))
+  // The document of an API is often a file, or open to all, so reading it does not show that a key works.
+  const hasAccepted = found.outcome === 'answers' && target.openapi === undefined
+  if (credential !== undefined && (hasAccepted || (access.wasRefused && found.outcome !== 'answers')))
     logins.setRefused(credential, found.outcome !== 'answers')
   if (found.outcome === 'answers' && credential !== undefined) return withToolsOfOthers(found, probe, logins, signal)
   if (found.outcome === 'needs_login') return { ...found, cause: ANSWERS.cause }
