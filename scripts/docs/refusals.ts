@@ -51,7 +51,10 @@ const REFUSED: Rows<LoggedRefusal> = {
 }
 
 /** The refusals that can apply to every caller and tool of a service. */
-type RefusalOfAll = Extract<LoggedRefusal, 'disabled' | 'other_watcher' | 'not_approved' | 'only_for_nodes'>
+type RefusalOfAll = Extract<
+  LoggedRefusal,
+  'disabled' | 'not_allowed' | 'other_watcher' | 'not_approved' | 'only_for_nodes' | 'guarded'
+>
 
 const NOT_CALLABLE: Rows<ObstacleReason | RefusalOfAll> = {
   not_running: [
@@ -94,11 +97,22 @@ const NOT_CALLABLE: Rows<ObstacleReason | RefusalOfAll> = {
     "A local server is given a path that contains the watcher's secrets, which callers could then read.",
     "Give the server a narrower folder, or move the secrets. The watcher's log names both paths.",
   ],
-  disabled: ['A rule disables the service, or all services of its team.', REFUSED.disabled[1]],
+  disabled: [
+    'Rules disable the service, each of its tools, or all services of its team. At the relay, one disabled tool is enough.',
+    REFUSED.disabled[1],
+  ],
+  not_allowed: [
+    'The service is only for the teams that a rule allows, and no rule allows any.',
+    REFUSED.not_allowed[1],
+  ],
+  guarded: [
+    'The service is only exposed, and has a guard, which cannot check a relayed request.',
+    'Make the service callable.',
+  ],
   other_watcher: REFUSED.other_watcher,
   not_approved: ['All tools of the service wait for [approval](rules.md#approval).', REFUSED.not_approved[1]],
   only_for_nodes: [
-    'The service is an A2A agent that serves as a guard, which only nodes may ask.',
+    'The service is a guard, which only nodes may ask, and has no other tools.',
     REFUSED.only_for_nodes[1],
   ],
   guard_down: [

@@ -161,9 +161,7 @@ const toolRefusal = (
     case 'not_approved':
       return words.NOT_APPROVED
     case 'disabled':
-      return (
-        disableOf(policy, tool) ?? words.onlyForNodes(policy.guarding.find(({ guard }) => covers(guard.tool, tool)))
-      )
+      return disableOf(policy, tool) ?? guardingOf(policy, tool) ?? words.onlyForNodes(undefined)
   }
 }
 
@@ -175,6 +173,11 @@ const disableOf = ({ disables }: Policy, tool: string): Refusal | undefined => {
   return rule && words.disabled(rule, 'tool')
 }
 
+const guardingOf = ({ guarding }: Policy, tool: string): Refusal | undefined => {
+  const rule = guarding.find(({ guard }) => covers(guard.tool, tool))
+  return rule && words.onlyForNodes(rule)
+}
+
 /** Returns the rule that keeps every request from an instance. Any disable stops an agent, whose skills cannot be told apart. */
 const stopAt = (snapshot: Snapshot, policy: Policy, instance: EntityView): Refusal | undefined => {
   const stop = policy.stop ?? (isAgent(instance) ? policy.disables[0] : undefined)
@@ -183,15 +186,56 @@ const stopAt = (snapshot: Snapshot, policy: Policy, instance: EntityView): Refus
   return isOfOtherWatcher(snapshot, policy, instance) ? words.otherWatcher(policy, instance) : undefined
 }
 
+/** Like `decide` for `USE`, but a greeting and a list are no use if each tool is refused, and there is nothing but tools. */
+export const decideAnyUse = (snapshot: Snapshot, caller: Principal, instance: EntityView): Decision => {
+  const use = decide(snapshot, caller, instance, USE)
+  if (!use.ok || permitsAll(snapshot, use, instance)) return use
+  if (decide(snapshot, caller, instance, { kind: 'method', name: 'resources/read' }).ok) return use
+  return refusalOfEach(instance, (name) => decide(snapshot, caller, instance, toolOrUse(name))) ?? use
+}
+
+/** Tells without reading the tools of an instance that none of them is refused. @param use the decision on `USE`. */
+export const permitsAll = (snapshot: Snapshot, use: Decision, instance: EntityView): boolean =>
+  use === UNLIMITED && offerAt(snapshot, instance)?.tools === undefined
+
+/** Returns the refusal of the first tool, unless one passes or there are none. */
+const refusalOfEach = (instance: EntityView, ask: (tool: string) => Decision | undefined): Refusal | undefined => {
+  let first: Refusal | undefined
+  for (const name of fingerprintsOf(instance).keys()) {
+    const decision = ask(name)
+    if (decision?.ok !== false) return undefined
+    first ??= decision
+  }
+  return first
+}
+
 /** Returns why the rules let nobody call any tool of an instance. */
 export const refusalOfAll = (snapshot: Snapshot, instance: EntityView): Refusal | undefined => {
   if (snapshot.rules.size === 0) return undefined
   const policy = policyAt(snapshot, instance)
-  const { approved } = policy
-  const stopped = stopAt(snapshot, policy, instance)
-  if (stopped !== undefined || approved === undefined) return stopped
-  const own = fingerprintsOf(instance)
-  return own.size === 0 || own.values().some((one) => approved.has(one)) ? undefined : words.NONE_APPROVED
+  const { approved, disables, guarding } = policy
+  const stopped = stopAt(snapshot, policy, instance) ?? closedToAll(policy)
+  if (stopped !== undefined || (approved === undefined && disables.length + guarding.length === 0)) return stopped
+  const hasOnlyTools = offerAt(snapshot, instance)?.resources !== true
+  return refusalOfEach(instance, (tool) => {
+    const barred = hasOnlyTools ? (disableOf(policy, tool) ?? guardingOf(policy, tool)) : undefined
+    return (
+      barred ?? (approved?.has(fingerprintsOf(instance).get(tool) ?? '') === false ? words.NONE_APPROVED : undefined)
+    )
+  })
+}
+
+/** A guard needs no `allow`, and is described as a guard. */
+const closedToAll = (policy: Policy): Refusal | undefined => {
+  if (policy.allows?.listed.length !== 0) return undefined
+  return policy.guarding.length > 0 ? words.onlyForNodes(policy.guarding[0]) : words.noneAllowed(policy)
+}
+
+/** Returns why the rules let no request through the relay to an instance. */
+export const relayRefusalOfAll = (snapshot: Snapshot, instance: EntityView): Refusal | undefined => {
+  if (snapshot.rules.size === 0) return undefined
+  const policy = policyAt(snapshot, instance)
+  return stopAt(snapshot, policy, instance) ?? closedToAll(policy) ?? unrelayable(policy, instance)
 }
 
 /** Nobody can tell which tool a relayed request reaches. So it passes only if the caller may call all of them, unguarded. */
@@ -206,13 +250,18 @@ const decideRelay = (snapshot: Snapshot, caller: Principal, instance: EntityView
   if (policy.allows !== undefined && !hasCallScope) return words.notRelayed(caller)
   if (!permit.ok) return permit
   if (!permit.isWhole) return notWhole(policy, teamsOf(snapshot, caller))
+  return unrelayable(policy, instance) ?? permit
+}
+
+/** Returns a rule about single tools or calls, which the relay cannot apply. */
+const unrelayable = (policy: Policy, instance: EntityView): Refusal | undefined => {
   const [disable] = policy.disables
   if (disable !== undefined) return words.partlyDisabled(disable)
   if (policy.guards.length > 0) return words.guarded(policy.guards[0])
   if (policy.guarding.length > 0) return words.onlyForNodes(policy.guarding[0])
   const { approved } = policy
   const waits = approved !== undefined && definitionsOf(instance).some(({ fingerprint }) => !approved.has(fingerprint))
-  return waits ? words.NOT_APPROVED : permit
+  return waits ? words.NOT_APPROVED : undefined
 }
 
 /** No model reads a guard, and its callers are those of other services. So neither approval nor `allow` rules apply. */

@@ -1,9 +1,27 @@
 /** Answers `rollcall can`: the decision that a call would get now, with the rule that decides it. */
 import { type EntityView, isRouted, type Principal } from '@rollcall/core'
-import { ALL_CALLERS, ALL_TOOLS, type Guard, type InForce, matchesPattern, selectedIn } from '@rollcall/protocol'
+import {
+  ALL_CALLERS,
+  ALL_TOOLS,
+  exposedPathOf,
+  type Guard,
+  type InForce,
+  matchesPattern,
+  selectedIn,
+} from '@rollcall/protocol'
 import { whyUnmatched } from './change/matches.ts'
 import type { Target } from './change/target.ts'
-import { decide, decideByPolicy, decisionAmong, isOffered, RELAY, scopeRefusal, toolOrUse } from './decide.ts'
+import {
+  type Decision,
+  decide,
+  decideAnyUse,
+  decideByPolicy,
+  decisionAmong,
+  isOffered,
+  RELAY,
+  scopeRefusal,
+  toolOrUse,
+} from './decide.ts'
 import { fingerprintAt } from './definitions.ts'
 import { type Policy, policyOf } from './policy.ts'
 import type { Refusal } from './refusal.ts'
@@ -19,6 +37,8 @@ export interface Explanation {
   readonly rule?: Refusal['rule']
   /** They still decide each call that is allowed. */
   readonly guards: readonly InForce<Guard>[]
+  /** The instances that allow it. */
+  readonly instances: readonly EntityView[]
 }
 
 /** Takes a request that the rules let pass. @param teams names of the caller's teams. */
@@ -35,18 +55,38 @@ export const permittedBecause = (
   return { reason: `${by} has allowed ${titleOfTools(rule, rule.tools)} to ${who}`, rule }
 }
 
-/** Without a tool, it asks for the use of the service at all: by calls, or by the relay if it is only exposed. */
+/** Takes the current instances of one service. */
+export const isOnlyExposed = (snapshot: Snapshot, instances: readonly EntityView[]): boolean =>
+  !instances.some((one) => isOffered(snapshot, one)) &&
+  instances.some(({ record }) => exposedPathOf(record) !== undefined)
+
+/**
+ * What `rollcall can` and every list of services say about a caller. Without a tool, it asks for the use of the service at all: by
+ * calls, or by the relay if it is only exposed. The decision is undefined if no instance has the tool.
+ */
+export const decideService = (
+  snapshot: Snapshot,
+  caller: Principal,
+  current: readonly EntityView[],
+  tool: string | undefined,
+): { readonly decision: Decision | undefined; readonly instances: readonly EntityView[] } => {
+  const isRelayed = isOnlyExposed(snapshot, current)
+  const providers = current.filter((one) => tool === undefined || fingerprintAt(snapshot, one, tool) !== undefined)
+  const decisions = providers.map((one) => {
+    if (isRelayed) return decide(snapshot, caller, one, RELAY)
+    return tool === undefined ? decideAnyUse(snapshot, caller, one) : decide(snapshot, caller, one, toolOrUse(tool))
+  })
+  return { decision: decisionAmong(decisions), instances: providers.filter((_, at) => decisions[at]?.ok) }
+}
+
 export const explain = (snapshot: Snapshot, caller: Principal, target: Target): Explanation => {
   const tool = target.tools === ALL_TOOLS ? undefined : target.tools
   const policy = policyOf(snapshot, target)
   const teams = teamsOf(snapshot, caller)
-  const instances = currentAmong(target.found ? snapshot.catalog.entities(target.found.id) : [])
-  const isOnlyExposed =
-    !instances.some((one) => isOffered(snapshot, one)) && instances.some(({ record }) => record.profile.relayAllow)
-  const request = isOnlyExposed ? RELAY : toolOrUse(tool)
-  const providers = instances.filter((one) => tool === undefined || fingerprintAt(snapshot, one, tool) !== undefined)
-  const decision = decisionAmong(providers.map((one) => decide(snapshot, caller, one, request)))
-  if (decision?.ok) return { isAllowed: true, ...permittedBecause(policy, teams, tool), guards: policy.guards }
+  const current = currentAmong(target.found ? snapshot.catalog.entities(target.found.id) : [])
+  const { decision, instances } = decideService(snapshot, caller, current, tool)
+  if (decision?.ok)
+    return { isAllowed: true, ...permittedBecause(policy, teams, tool), guards: policy.guards, instances }
   if (decision !== undefined) return refused(decision)
   // A rule may precede what it is about, and its author wants to know that it will work.
   const byRules =
@@ -55,17 +95,28 @@ export const explain = (snapshot: Snapshot, caller: Principal, target: Target): 
   const missing = target.found
     ? (whyUnmatched(snapshot, target, false) ?? 'no instance that runs has it')
     : `no service has the name ${titleOfScope(target)} now`
-  return { isAllowed: false, refusal: 'not_found', reason: missing, remedy: 'No rule refuses it.', guards: [] }
+  return {
+    isAllowed: false,
+    refusal: 'not_found',
+    reason: missing,
+    remedy: 'No rule refuses it.',
+    guards: [],
+    instances,
+  }
 }
 
-const refused = ({ reason: refusal, message, remedy, rule }: Refusal): Explanation => ({
+/** The message of a refusal speaks to the caller, and an explanation often to somebody else. */
+export const refusedBecause = ({ reason, message }: Refusal): string =>
+  reason === 'not_allowed' ? 'only what a rule allows passes, and none allows this' : message
+
+const refused = (refusal: Refusal): Explanation => ({
   isAllowed: false,
-  // The refusal speaks to the caller, and this answer mostly to somebody else.
-  reason: refusal === 'not_allowed' ? 'only what a rule allows passes, and none allows this' : message,
-  refusal,
-  remedy,
-  rule,
+  reason: refusedBecause(refusal),
+  refusal: refusal.reason,
+  remedy: refusal.remedy,
+  rule: refusal.rule,
   guards: [],
+  instances: [],
 })
 
 /** Takes the instances of one service. One that has stopped says nothing about the offer of those that have replaced it. */

@@ -35,6 +35,11 @@ export const notAllowed = ({ allows: limited, scope }: Policy): Refusal =>
     limited?.limit,
   )
 
+export const noneAllowed = (policy: Policy): Refusal => ({
+  ...notAllowed(policy),
+  message: 'no rule allows it to any team',
+})
+
 const OTHER_ID = '; its watcher has an allowed name but another id, because its files have moved or it has another key'
 
 export const otherWatcher = ({ watchers }: Policy, { record }: EntityView): Refusal => {

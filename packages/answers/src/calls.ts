@@ -49,6 +49,7 @@ export const LoggedCallSchema = Type.Object({
     Type.Object({
       verdict: Type.String({ description: 'allowed, refused, or failed if a guard gave none.' }),
       duration_ms: Type.Integer(),
+      name: Type.Optional(Type.String({ description: 'Of the guard that has refused or failed, as TEAM/NAME:TOOL.' })),
     }),
   ),
   request_id: Type.Optional(Type.String({ description: 'A caller can choose it, so it need not be unique.' })),

@@ -17,7 +17,7 @@ const CallsSchema = Type.Object(
     reason: Type.Optional(
       Type.String({
         description:
-          'not_running, no_tunnel, login_refused, login_missing, login_awaited, private_tools, no_answer, no_start, no_extension, reads_secrets, disabled, other_watcher, not_approved, only_for_nodes or guard_down.',
+          'not_running, no_tunnel, login_refused, login_missing, login_awaited, private_tools, no_answer, no_start, no_extension, reads_secrets, disabled, not_allowed, other_watcher, not_approved, only_for_nodes, guarded or guard_down.',
       }),
     ),
     cause: Type.Optional(Type.String({ description: 'The reason in words.' })),
@@ -28,6 +28,18 @@ const CallsSchema = Type.Object(
     ),
     allowed: Type.Optional(
       Type.Boolean({ description: 'The caller of this request may call it. Absent in the answer to a write.' }),
+    ),
+    refusal: Type.Optional(
+      Type.Object(
+        { cause: Type.String(), remedy: Type.String() },
+        { description: 'Why that caller may not, as /v1/can says it.' },
+      ),
+    ),
+    tools: Type.Optional(
+      Type.Object(
+        { allowed: Type.Integer(), total: Type.Integer() },
+        { description: 'Present if that caller may call only some of its tools.' },
+      ),
     ),
   },
   { description: 'Present if its team offers it for calls.' },
@@ -61,6 +73,9 @@ export const ServiceSchema = Type.Object({
   cause: Type.Optional(Type.String({ description: 'Of the latest instance that failed, starts or is unknown.' })),
   since: Type.Optional(Type.String({ format: 'date-time', description: 'Absent while all is well.' })),
   calls: Type.Optional(CallsSchema),
+  relay: Type.Optional(
+    Type.Object(CallsSchema.properties, { description: 'In place of calls, if it is only exposed through the relay.' }),
+  ),
   idle: Type.Boolean({ description: 'It has been stopped for more than a day.' }),
   status: OneOf(SERVICE_STATUSES, {
     description: 'The state in three words: stopped and unknown are down, and not_checked is healthy.',
@@ -203,6 +218,7 @@ export const WatcherSchema = Type.Object({
   sources: Type.String({ description: 'What it reads, such as docker or the name of a file.' }),
   mark: Type.String({ description: 'Tells watchers with one key and name apart.' }),
   present: Type.Boolean(),
+  revoked: Type.Optional(Type.Boolean({ description: 'It is stopped, because an admin has taken it out of routing.' })),
   since: Type.Optional(Type.String({ format: 'date-time', description: 'Since when it is gone.' })),
   last_heartbeat: Type.Optional(Time),
   home_node: Type.Optional(Type.String()),

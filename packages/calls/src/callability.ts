@@ -6,16 +6,19 @@ import {
   currentAmong,
   decide,
   decideByRules,
+  decideService,
   fingerprintsOf,
   isOffered,
+  isOnlyExposed,
   policyAt,
   type Refusal,
   refusalOfAll,
+  refusedBecause,
+  relayRefusalOfAll,
   rightsOf,
   serviceIn,
   toolOrUse,
   UNLIMITED,
-  USE,
 } from '@rollcall/access'
 import {
   type CatalogService,
@@ -27,11 +30,12 @@ import {
   routeRankOf,
 } from '@rollcall/core'
 import type { BlockedService, CallState, Obstacle } from '@rollcall/module'
-import type { EntityId, Guard } from '@rollcall/protocol'
+import { type EntityId, exposedPathOf, type Guard } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
 import { guardDown, noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
 import { offerOf, tunnelOf } from './offer.ts'
 import type { OfferedService, OfferedServices } from './offered-services.ts'
+import { usableTools } from './refused-tools.ts'
 import type { Relay } from './relay/relay.ts'
 import { askerOf } from './sending/guards.ts'
 
@@ -70,9 +74,14 @@ export class Callability {
     this.#loginLinkOf = loginLinkOf
   }
 
-  /** Takes an instance that is offered. */
+  /** Takes an instance that is offered, or else exposed. */
   obstacleOf(entity: EntityView): Obstacle | undefined {
-    return this.#ownObstacle(entity, refusalOfAll(this.registry, entity)) ?? this.#guardObstacle(entity)
+    const { registry } = this
+    if (!isOffered(registry, entity)) return this.#ownObstacle(entity, relayRefusalOfAll(registry, entity))
+    const refusal = refusalOfAll(registry, entity)
+    // A guard is meant to take no calls, and that must not hide a fault which keeps the questions of nodes from it.
+    const fault = refusal?.reason === 'only_for_nodes' ? this.#ownObstacle(entity, undefined) : undefined
+    return fault ?? this.#ownObstacle(entity, refusal) ?? this.#guardObstacle(entity)
   }
 
   #guardObstacle(entity: EntityView): Obstacle | undefined {
@@ -96,7 +105,7 @@ export class Callability {
     if (ruled?.reason === 'disabled') return ruled
     if (!isRouted(entity)) return notRunning(entity)
     if (ruled !== undefined) return ruled
-    if (!this.#relay.has(tunnelOf(entity)))
+    if (!this.#relay.has(isOffered(this.registry, entity) ? tunnelOf(entity) : entity.id))
       return isFallback(entity)
         ? notRunning(entity)
         : noTunnel(entity, this.registry.cluster.teams.get(entity.record.developerId)?.name ?? 'TEAM')
@@ -111,20 +120,40 @@ export class Callability {
     const current = currentAmong(entities)
     const offered = current.filter((entity) => isOffered(this.registry, entity))
     if (offered.length === 0) return undefined
-    const fault = this.faultAmong(offered)
+    const state = this.#stateAmong(offered, caller)
     const login = offered.map((entity) => offerOf(entity)?.callable.login).find(Boolean)
-    // Together with `callable`, this promises a call, so both must hold at the same instance.
-    const isAllowed = (who: Principal, entity: EntityView): boolean =>
-      fault === undefined ? this.passes(who, entity, undefined) : decide(this.registry, who, entity, USE).ok
+    const tools = caller && state.allowed === true ? usableTools(this.registry, offered, caller) : undefined
     return {
-      ...(fault === undefined ? CALLABLE : { callable: false, ...fault.obstacle }),
+      ...state,
       ...(offersDiffer(this.registry, current) && { warning: OFFERS_DIFFER }),
       ...(login && { login }),
-      ...(caller && { allowed: offered.some((entity) => isAllowed(caller, entity)) }),
+      ...(tools && { tools }),
     }
   }
 
-  /** Returns undefined if a call could pass to one of these offered instances, and else the one that explains best why not. */
+  /** Like `stateOf`, for requests through the relay. Returns undefined unless the service is only exposed. */
+  relayStateOf(entities: readonly EntityView[], caller?: Principal): CallState | undefined {
+    const current = currentAmong(entities)
+    if (!isOnlyExposed(this.registry, current)) return undefined
+    const exposed = current.filter(({ record }) => exposedPathOf(record) !== undefined)
+    return this.#stateAmong(exposed, caller)
+  }
+
+  #stateAmong(entities: readonly EntityView[], caller: Principal | undefined): CallState {
+    const fault = this.faultAmong(entities)
+    const state: CallState = fault === undefined ? CALLABLE : { callable: false, ...fault.obstacle }
+    if (caller === undefined) return state
+    const { decision, instances } = decideService(this.registry, caller, entities, undefined)
+    if (decision?.ok === false)
+      return { ...state, allowed: false, refusal: { cause: refusedBecause(decision), remedy: decision.remedy } }
+    // Together with `callable`, this promises a call, so both must hold at the same instance.
+    const own = fault === undefined ? this.faultAmong(instances)?.obstacle : undefined
+    if (own === undefined) return { ...state, allowed: true }
+    const cause = `no call passes to the instances that allow you (${own.cause})`
+    return { ...state, allowed: false, refusal: { cause, remedy: own.remedy } }
+  }
+
+  /** Returns undefined if a call could pass to one of these instances, and else the one that explains best why not. */
   faultAmong(
     entities: readonly EntityView[],
   ): { readonly entity: EntityView; readonly obstacle: Obstacle } | undefined {

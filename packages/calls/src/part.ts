@@ -98,6 +98,7 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     ports: {
       calls: {
         stateOf: (entities, caller) => callability.stateOf(entities, caller),
+        relayStateOf: (entities, caller) => callability.relayStateOf(entities, caller),
         refusedTools: (entities, caller) => refusedTools(host.registry, entities, caller),
         goneNodes: () => gaps.list(),
         blocked: () => callability.blocked(),

@@ -7,6 +7,8 @@ export interface CallsPort {
   goneNodes(): readonly { readonly nodeId: string; readonly name: string; readonly goneMs: number }[]
   /** Takes the entities of one service. Returns undefined if its team offers none of them. */
   stateOf(entities: readonly EntityView[], caller?: Principal): CallState | undefined
+  /** The same for requests through the relay. Returns undefined unless the service is only exposed. */
+  relayStateOf(entities: readonly EntityView[], caller?: Principal): CallState | undefined
   /** Takes the entities of one service. Returns undefined if the caller may not use it at all. */
   refusedTools(entities: readonly EntityView[], caller: Principal): readonly RefusedTool[] | undefined
   /** Returns the services that have a healthy instance, but to which no call passes. */
@@ -36,6 +38,10 @@ export type CallState = ({ readonly callable: true } | ({ readonly callable: fal
   readonly login?: LoginKind
   /** Present if a caller was named. Such a state must not be kept for another one. */
   readonly allowed?: boolean
+  /** Why it is not, in the words of `rollcall can`. */
+  readonly refusal?: Pick<Obstacle, 'cause' | 'remedy'>
+  /** Present if it is allowed only some of the tools. */
+  readonly tools?: { readonly allowed: number; readonly total: number }
 }
 
 export interface Obstacle {

@@ -32,6 +32,15 @@ export const tokenSubjectIn = (text: string): string | undefined => {
   return id && `token:${id}`
 }
 
+/** The code of a call whose guard gave no verdict, such as `agent_offline`, is about the guard, and not about the called service. */
+export const outcomeText = ({
+  outcome,
+  guard,
+}: {
+  readonly outcome: string
+  readonly guard?: { readonly verdict: string }
+}): string => (guard?.verdict === 'failed' && outcome !== 'canceled' ? 'guard_failed' : outcome)
+
 /** A refusal is a rule at work, and no failure. */
 export const kindOfOutcome = (outcome: string): 'ok' | 'refused' | 'failed' | 'unfinished' => {
   if (outcome === 'ok' || outcome === 'resumable' || outcome === 'continued') return 'ok'

@@ -85,6 +85,7 @@ export const sentenceOf = (event: AlertEvent): string => {
 }
 
 const unobservedIn = ({ unobserved = 0, total = 0 }: AlertEvent): string => {
+  if (total === 0) return 'its services are stopped'
   const all = total === 1 ? 'its service' : `its ${total} services`
   if (unobserved === 0) return `other watchers still observe ${all}`
   return `nobody observes ${unobserved === total ? all : `${unobserved} of ${all}`} now`

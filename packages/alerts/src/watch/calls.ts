@@ -15,8 +15,8 @@ export const CALLS_PREFIX = 'calls:'
 /** No event tells of a tunnel, so the offered services are read at this interval. */
 const READ_MS = 1_000
 const ASK_MS = 5_000
-/** Somebody has chosen the first, and the second has an alert of its own. */
-const INTENDED: ReadonlySet<string> = new Set(['disabled', 'not_approved'])
+/** Somebody has chosen the first three, and the last has an alert of its own. */
+const INTENDED: ReadonlySet<string> = new Set(['disabled', 'not_allowed', 'only_for_nodes', 'not_approved'])
 
 interface Opinion {
   readonly askedMs: number
@@ -79,7 +79,8 @@ export class CallFaults {
     const service = id && scene.registry.catalog.get(id)
     const state = id && this.#init.ports.calls?.stateOf(scene.registry.catalog.entities(id))
     // The remedy may be a restart of the watcher, which has the time of one that causes no alert.
-    if (service === undefined || state?.callable !== true) return closing(open, scene.downAfterMs + scene.upAfterMs)
+    if (service === undefined || !(state?.callable || state?.reason === 'only_for_nodes'))
+      return closing(open, scene.downAfterMs + scene.upAfterMs)
     const { labels, total = 1 } = open
     const describe = (): Description => ({ ...describeService(scene, service, []), ...(labels && { labels }), total })
     return { type: 'calls.up', holdMs: recoveryMs(scene, open.subject), evidence: [open.id], describe }

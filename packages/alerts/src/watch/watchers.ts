@@ -8,11 +8,14 @@ export const judgeWatcher = (scene: Scene, id: EntityId): Verdict => {
   const [own, latest, entries] = [vitals.entity(id), ledger.latest(id), vitals.entriesOf(id)]
   const isPresent = own?.health.is === 'healthy'
   const beatMs = own?.beat?.timeMs ?? 0
+  // An admin has taken it out of routing together with its instances, so nothing is left to observe.
+  const isEnded =
+    own?.health.reason === 'revoked' && entries.values().every((one) => vitals.entity(one)?.health.is === 'stopped')
   if (latest !== undefined && isOpen(latest)) {
-    if (own === undefined || entries.size === 0) return closing(latest, 0)
+    if (own === undefined || entries.size === 0 || isEnded) return closing(latest, 0)
     return isPresent && beatMs > (latest.lastBeatMs ?? 0) ? closing(latest, scene.upAfterMs) : 'unclear'
   }
-  if (own?.beat === undefined || isPresent || entries.size === 0) return undefined
+  if (own?.beat === undefined || isPresent || entries.size === 0 || isEnded) return undefined
   if (beatMs + vitals.times.leaseMs < scene.floorMs || beatMs <= (latest?.lastBeatMs ?? 0)) return undefined
   const isReported = own.beat.status === 'inactive' || own.lostAfterMs !== undefined
   return {
@@ -36,7 +39,7 @@ export const judgeWatcher = (scene: Scene, id: EntityId): Verdict => {
         reason: own.health.reason ?? 'stopped',
         lastBeatMs: beatMs,
         sinceMs: Math.round(watcher?.sinceMs ?? beatMs),
-        total: watcher?.services ?? 0,
+        total: watcher === undefined ? 0 : watcher.services - watcher.stopped,
         unobserved: watcher?.unobserved ?? 0,
       }
     },

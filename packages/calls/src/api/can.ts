@@ -77,8 +77,8 @@ const concealedJson = (callability: Callability, caller: Principal, given: strin
 
 const canJson = (callability: Callability, caller: Principal, target: Target): CanJson => {
   const { registry } = callability
-  const { isAllowed, rule, guards, ...words } = explain(registry, caller, target)
-  const state = isAllowed && target.found ? callability.stateOf(registry.catalog.entities(target.found.id)) : undefined
+  const { isAllowed, rule, guards, instances, ...words } = explain(registry, caller, target)
+  const fault = callability.faultAmong(instances)
   return {
     allowed: isAllowed,
     caller: caller.subject,
@@ -86,6 +86,6 @@ const canJson = (callability: Callability, caller: Principal, target: Target): C
     ...words,
     ...(rule && rule.kind !== 'limit' && { rule: ruleJson(rule) }),
     guards: guards.map(identityOf),
-    ...(state?.callable === false && { obstacle: state.cause }),
+    ...(fault && { obstacle: fault.obstacle.cause }),
   }
 }

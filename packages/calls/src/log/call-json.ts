@@ -17,7 +17,9 @@ export const callJson = (registry: Registry, line: Omit<Line, 'number'>): Omit<L
     ...(line.end?.isJoined === false && { from_watcher: true }),
     ...(line.refusal && { refusal: line.refusal }),
     ...(line.instance && { instance: line.instance }),
-    ...(guard && { guard: { verdict: guard.verdict, duration_ms: guard.durationMs } }),
+    ...(guard && {
+      guard: { verdict: guard.verdict, duration_ms: guard.durationMs, ...(guard.name && { name: guard.name }) },
+    }),
     ...(line.requestId && { request_id: line.requestId }),
     ...(durationMs !== undefined && { duration_ms: durationMs }),
     ...(traceparent !== undefined && { traceparent }),

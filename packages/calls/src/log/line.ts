@@ -35,7 +35,9 @@ export const Line = Type.Object({
   instance: Type.Optional(Type.Object({ id: Type.String(), name: Type.String() })),
   /** Developer ids of the caller's teams. This member and the next are absent in the lines of release 0.5.0. */
   teams: Type.Optional(Type.Array(Type.String())),
-  guard: Type.Optional(Type.Object({ verdict: Type.String(), durationMs: Type.Integer() })),
+  guard: Type.Optional(
+    Type.Object({ verdict: Type.String(), durationMs: Type.Integer(), name: Type.Optional(Type.String()) }),
+  ),
   /** Of the task that the call has begun. */
   taskKey: Type.Optional(Type.String()),
   /** Present if that task has outlasted the call: `open`, or the state in which it has ended. */

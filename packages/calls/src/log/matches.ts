@@ -1,6 +1,6 @@
 /** Decides whether a filter asks for a line. People paste what the dashboard has printed, so each printed form counts. */
 import { foldText, revealed } from '@rollcall/protocol'
-import { kindOfOutcome, namesOfCaller, tokenSubjectIn } from '@rollcall/utils'
+import { kindOfOutcome, namesOfCaller, outcomeText, tokenSubjectIn } from '@rollcall/utils'
 import type { Filter, Line } from './line.ts'
 
 /** A page spells out hidden characters, and shows a run of spaces as one. */
@@ -16,8 +16,14 @@ const isCaller = (line: Line, text: string): boolean => {
   )
 }
 
-const hasOutcome = ({ outcome = 'unfinished', refusal }: Line, text: string): boolean =>
-  [outcome, kindOfOutcome(outcome), refusal, `${outcome}_${refusal}`].includes(text)
+const hasOutcome = ({ outcome = 'unfinished', refusal, guard }: Line, text: string): boolean =>
+  [
+    outcome,
+    outcomeText({ outcome, ...(guard && { guard }) }),
+    kindOfOutcome(outcome),
+    refusal,
+    `${outcome}_${refusal}`,
+  ].includes(text)
 
 /** A log has far more lines than tools or callers, so each of those is compared once. */
 const remembered = (keyOf: (line: Line) => string, test: (line: Line) => boolean): ((line: Line) => boolean) => {

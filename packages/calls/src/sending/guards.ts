@@ -70,6 +70,8 @@ export interface GuardVerdict {
   /** `failed`: a guard was down, too slow, or gave no verdict. */
   readonly verdict: 'allowed' | 'refused' | 'failed'
   readonly durationMs: number
+  /** Of the guard that has refused or failed. */
+  readonly name?: string
 }
 
 type Send = (question: McpCall, service: CatalogService) => Promise<Attempt<CallOutcome>>
@@ -100,9 +102,14 @@ export class Guards {
     const startedMs = clock.monotonicMs()
     const question = questionOf(registry, call.caller, service, message)
     let refusal: NotRun | undefined
-    for (const guard of guards) refusal ??= await this.#ask(guard, question, call)
+    let name: string | undefined
+    for (const guard of guards) {
+      refusal = await this.#ask(guard, question, call)
+      name = refusal && identityOf(guard)
+      if (refusal !== undefined) break
+    }
     const verdict = refusal === undefined ? 'allowed' : refusal.code === 'forbidden' ? 'refused' : 'failed'
-    call.onGuarded?.({ verdict, durationMs: Math.round(clock.monotonicMs() - startedMs) })
+    call.onGuarded?.({ verdict, durationMs: Math.round(clock.monotonicMs() - startedMs), ...(name && { name }) })
     // Who may not read learns nothing about the guard's service.
     return refusal !== undefined && verdict === 'failed' && call.sees === 'usable'
       ? notRun(refusal.code, NO_VERDICT, refusal.details)

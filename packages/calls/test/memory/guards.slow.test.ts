@@ -161,7 +161,7 @@ test('Q9: a refusal has its reason, and the log has each verdict with its time',
   guard.answer = verdict({ allow: false, reason: 'over the quota' })
   await assertAll(false, /a guard has refused the call: over the quota/)
   const lines = await done('audit log --calls --service payments/ledger', { token: payments })
-  assert.match(lines, /get_balance.*: forbidden after \d+ ms; guard: refused after \d+ ms/)
+  assert.match(lines, /get_balance.*: forbidden after \d+ ms; guard: payments\/guard:check refused after \d+ ms/)
   assert.match(lines, /get_balance.*: ok after \d+ ms; guard: allowed after \d+ ms/)
 })
 

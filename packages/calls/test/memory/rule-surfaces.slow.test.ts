@@ -295,13 +295,13 @@ test('tools and info show signatures, what is refused, and whether the caller ca
     tools.stdout,
     /^delete_account\(\) {2}refused: no rule of the service allows it.*\n.*\nget_balance\(\)$/m,
   )
-  assert.match(tools.stderr, /You can use it\./)
+  assert.match(tools.stderr, /You can use 1 of its 2 tools\./)
   assert.equal((await run('tools ledger -q')).stdout, 'delete_account\nget_balance')
   assert.match(
     (await run('info ledger')).stdout,
-    /^summary +\S.*\nfor you +You can use it\.\ntools +delete_account\(\) {2}refused\n +get_balance\(\)$/m,
+    /^summary +\S.*\nfor you +You can use 1 of its 2 tools\.\ntools +delete_account\(\) {2}refused\n +get_balance\(\)$/m,
   )
-  assert.match((await run('info payroll')).stdout, /^for you +You may not call it\./m)
+  assert.match((await run('info payroll')).stdout, /^for you +You may not call it: only what a rule allows passes/m)
 })
 
 test('a rule cannot name one skill of an agent', async () => {

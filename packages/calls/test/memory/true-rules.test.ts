@@ -204,7 +204,7 @@ test('Q4: a disable ends a relayed answer that has no end of its own', async () 
   assert.match(stderr, /^rollcall: forbidden: its team has disabled the service[^.]*\. \(request/)
   const { rungs } = JSON.parse((await run('doctor payments/site --json', asTeam)).stdout)
   const causeOf = (name) => rungs.find(({ rung }) => rung === name)?.cause
-  assert.match(causeOf('calls'), /the relay refuses every request: its team has disabled/)
+  assert.match(causeOf('calls'), /no request passes the relay: its team has disabled/)
   assert.equal(causeOf('secrets'), undefined)
 })
 

@@ -90,7 +90,9 @@ const where = ({ actor, node, copy }: LoggedChange | LoggedCall): string =>
 
 export const sentenceOfCall = (call: LoggedCall): string => {
   const { service, tool, outcome, guard, duration_ms: ms } = call
-  const verdict = guard ? `; guard: ${guard.verdict} after ${guard.duration_ms} ms` : ''
+  const verdict = guard
+    ? `; guard: ${guard.name ? `${revealed(guard.name)} ` : ''}${guard.verdict} after ${guard.duration_ms} ms`
+    : ''
   const task = call.task === undefined ? '' : `; task: ${call.task}`
   const place = call.from_watcher ? `as its watcher has told ${call.node.name}` : where(call)
   return `${who(call)} called ${service}:${tool}, ${place}: ${outcome}${ms === undefined ? '' : ` after ${ms} ms`}${task}${verdict}`

@@ -1,5 +1,6 @@
-import type { Entity, RollcallClient } from '@rollcall/client'
+import type { Entity, RollcallClient, Service } from '@rollcall/client'
 import { type EntityId, isJsonObject } from '@rollcall/protocol'
+import { wayOf } from '@rollcall/utils/service-use'
 import type { Command } from 'commander'
 import { healthIn, healthInWords, painted, statusInWords } from '../output/health.ts'
 import { statusStyle } from '../output/style.ts'
@@ -12,6 +13,7 @@ import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
 import { findEntity, ownersClient, SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
+import { useSentence } from '../remote/service-use.ts'
 import { showService } from './service-info.ts'
 
 /** `rollcall info`: prints an entity. With --all-nodes, prints the view of each node and if they agree. */
@@ -38,30 +40,42 @@ export const info = (command: Command) => {
     if (options.allNodes === true && text !== undefined && text !== id) context.note(`comparing the instance ${id}`)
     const client = await ownersClient(context)
     return printAnswer(context, options, (signal) =>
-      options.allNodes === true ? everywhere(context, id) : here(context, id, client, signal),
+      options.allNodes === true ? everywhere(context, id) : here(context, id, client, signal, named.service),
     )
   }
 }
 
-const here = async (context: Context, id: EntityId, client: RollcallClient, signal: AbortSignal): Promise<Answer> => {
+const here = async (
+  context: Context,
+  id: EntityId,
+  client: RollcallClient,
+  signal: AbortSignal,
+  service: Service | undefined,
+): Promise<Answer> => {
   const entity = await context.progress('fetching the instance', getAnywhere(client, id, signal))
+  const isOffered = service !== undefined && wayOf(service) !== undefined && !context.json && !context.quiet
+  // With --watch, the service may have changed since it was looked up.
+  const use = isOffered
+    ? await useSentence(context, await client.service(service.service_id, { limit: 1 }, { signal }))
+    : undefined
   return {
     exit: EXIT.ok,
     json: entity,
     quiet: [entity.status],
-    human: entityFacts(context, entity),
+    human: entityFacts(context, entity, use),
     // A heartbeat alone is no change.
-    version: JSON.stringify({ ...entity, last_heartbeat: null, as_of: null }),
+    version: JSON.stringify({ ...entity, last_heartbeat: null, as_of: null, use }),
   }
 }
 
-const entityFacts = (context: Context, entity: Entity): readonly string[] => {
+const entityFacts = (context: Context, entity: Entity, use: string | undefined): readonly string[] => {
   const lastHeartbeat = entity.last_heartbeat
   const health = healthIn(entity)
   const labels = isJsonObject(entity.labels) ? Object.entries(entity.labels) : []
   return facts([
     ['name', entity.name],
     ['state', painted(context.style, health.is, healthInWords(health))],
+    ['for you', use],
     ['url', entity.entity_url],
     ['id', entity.entity_id],
     ['type', entity.entity_type],

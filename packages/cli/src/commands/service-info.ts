@@ -2,6 +2,7 @@ import type { ServiceRulesJson } from '@rollcall/answers'
 import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } from '@rollcall/client'
 import { routable } from '@rollcall/core'
 import { firstSentence, isJsonObject, revealed, textsIn } from '@rollcall/protocol'
+import { wayOf } from '@rollcall/utils/service-use'
 import type { Command } from 'commander'
 import { counted } from '../output/counted.ts'
 import { callsInWords, countsInWords, healthIn, healthInWords, painted, stateOfService } from '../output/health.ts'
@@ -109,7 +110,7 @@ const serviceFacts = (
   service.developer_handle ? ['team', service.developer_handle] : ['key', service.developer_id],
   ['uptime', typeof service.uptime_percent === 'number' ? `${service.uptime_percent} % in 30 days` : undefined],
   ['calls', callsFact(service)],
-  ['remedy', service.calls?.remedy],
+  ['remedy', wayOf(service)?.remedy],
   ['warning', service.calls?.warning],
   ...ruleFacts(rules),
   ['offered to', offeredTo(service)],
@@ -130,11 +131,12 @@ const serviceFacts = (
 ]
 
 const callsFact = (service: ServiceDetail): string | undefined => {
-  const { calls } = service
-  if (calls === undefined) return undefined
-  return calls.callable
-    ? `callable; rollcall connect EDITOR ${fullNameOf(service)} prints its entry`
-    : `not callable: ${calls.cause}`
+  const way = wayOf(service)
+  if (way === undefined) return undefined
+  if (!way.callable) return `not callable: ${way.cause}`
+  return way === service.relay
+    ? 'through the relay'
+    : `callable; rollcall connect EDITOR ${fullNameOf(service)} prints its entry`
 }
 
 /** What the instances themselves allow. A call must pass that as well as the rules. */

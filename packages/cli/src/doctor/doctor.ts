@@ -21,17 +21,10 @@ import type { Context } from '../program/context.ts'
 import { allEntities } from '../remote/all-entries.ts'
 import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { rulesOf } from '../remote/rules.ts'
+import { useSentence } from '../remote/service-use.ts'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
-import {
-  checkCalls,
-  checkInstances,
-  checkKey,
-  checkRelayRules,
-  checkSecondNode,
-  checkStatus,
-  ofError,
-} from './entity.ts'
+import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'
 import { checkBeat, checkHello } from './heartbeat.ts'
 import { checkClock, checkHealth, type DateHeader } from './http.ts'
 import { checkPublishedKeys } from './published-keys.ts'
@@ -189,9 +182,9 @@ export class Doctor {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
       const client = this.#context.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
-      if (!entity.callable) return await checkRelayRules(client, service)
-      this.#callable = service.service_id
-      return checkCalls(service, entity, await rulesOf(client, service.service_id))
+      if (entity.callable) this.#callable = service.service_id
+      const rules = await rulesOf(client, service.service_id)
+      return checkCalls(service, entity, rules, await useSentence(this.#context, service))
     } catch (error) {
       if (error instanceof RollcallError) return unlessPrivate(error)
       throw error

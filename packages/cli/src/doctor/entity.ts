@@ -1,13 +1,13 @@
 /** Checks the record and status of the entity, also on a second node. */
 
-import type { CanJson, ServiceRulesJson } from '@rollcall/answers'
+import type { ServiceRulesJson } from '@rollcall/answers'
 import { type ClusterNode, type Entity, type RollcallClient, RollcallError, type Service } from '@rollcall/client'
 import { type EntityId, formatKey, type Health } from '@rollcall/protocol'
+import { wayOf } from '@rollcall/utils/service-use'
 import { healthIn, healthInWords, statusInWords } from '../output/health.ts'
 import { ruleCaveats } from '../output/rules.ts'
 import { ago } from '../output/time.ts'
 import { EXIT } from '../program/failure.ts'
-import { rulesOf } from '../remote/rules.ts'
 import { type Finding, failed, notApplicable, passed, skipped } from './checks.ts'
 import { exitOf, remedyOf } from './heartbeat.ts'
 import { type Rejection, rejectionRemedy, rejectionText } from './rejection.ts'
@@ -68,30 +68,31 @@ const GOODBYE_REMEDIES: Readonly<Record<string, string>> = {
   exited: 'Its command has ended: read its log and start it again.',
 }
 
-/** Shows what the node has derived. */
+/** Shows what the node has derived. @param use what the node says about the person who asks. */
 export const checkCalls = (
-  { calls }: Service,
+  service: Service,
   { status }: Entity,
   rules: ServiceRulesJson | undefined,
+  use: string | undefined,
 ): Finding | undefined => {
-  if (calls === undefined) return undefined
-  const passes = status === 'active' ? 'calls through a node can pass' : 'another instance takes the calls'
-  const caveats = [calls.warning ?? [], ruleCaveats(rules)].flat()
-  if (calls.callable) return passed(caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`)
-  return failed(`not callable: ${calls.cause}`, calls.remedy ?? '', EXIT.failed)
-}
-
-/** Refusals that depend on the caller say nothing about the service. */
-const FOR_SOME_CALLERS = ['missing_scope', 'not_allowed', 'not_found']
-
-/** For a service that is only exposed. Finds the rule that stops the relay even for the owner's team. */
-export const checkRelayRules = async (client: RollcallClient, service: Service): Promise<Finding | undefined> => {
-  const team = (await rulesOf(client, service.service_id)) && service.developer_handle
-  if (!team) return undefined
-  const query = new URLSearchParams({ caller: team, target: service.service_id })
-  const { refusal, reason, remedy = '' } = (await client.read(`/v1/can?${query}`)) as unknown as CanJson
-  if (refusal === undefined || FOR_SOME_CALLERS.includes(refusal)) return undefined
-  return failed(`the relay refuses every request: ${reason}`, remedy, EXIT.failed)
+  const way = wayOf(service)
+  if (way === undefined) return undefined
+  const isRelayed = way === service.relay
+  if (!way.callable) {
+    const cause = `${isRelayed ? 'no request passes the relay' : 'not callable'}: ${way.cause}`
+    // A guard is meant to take no calls.
+    return way.reason === 'only_for_nodes' && !isRelayed
+      ? notApplicable(cause)
+      : failed(cause, way.remedy ?? '', EXIT.failed)
+  }
+  const passes =
+    status === 'active'
+      ? `calls through ${isRelayed ? 'the relay' : 'a node'} can pass`
+      : 'another instance takes the calls'
+  const caveats = [service.calls?.warning ?? [], ruleCaveats(rules)].flat()
+  const text = caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`
+  const isLimited = way.allowed === false || way.tools !== undefined
+  return passed(isLimited && use !== undefined ? `${text}. ${use}` : text)
 }
 
 /** Waits until any other node shows the entity as active. */

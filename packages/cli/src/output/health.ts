@@ -10,6 +10,7 @@ import {
   type ServiceState,
   stateInWords,
 } from '@rollcall/protocol'
+import { blockOf } from '@rollcall/utils/service-use'
 import type { Style } from './style.ts'
 
 /** Returns what the node says. An entity of a linked registry has no state, so the same rule is applied to its status. */
@@ -40,10 +41,6 @@ export const healthInWords = ({ is, cause }: Health): string =>
   cause === undefined ? stateInWords(is) : `${stateInWords(is)} (${cause})`
 
 export const stateOfService = ({ state, status }: Service): ServiceState => state ?? status
-
-/** Returns why no call passes to a service whose state does not tell. */
-export const blockOf = ({ calls }: Service): Service['calls'] =>
-  calls?.callable === false && calls.reason !== 'not_running' ? calls : undefined
 
 /** Follows the state of a service. */
 export const callsInWords = (style: Style, service: Service): string =>

@@ -1,8 +1,9 @@
 /** The list of all services, as the dashboard has it. */
 import type { Service, ServicePage } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
+import { blockOf } from '@rollcall/utils/service-use'
 import type { Context } from '../program/context.ts'
-import { blockOf, callsInWords, countsInWords, painted, stateOfService } from './health.ts'
+import { callsInWords, countsInWords, painted, stateOfService } from './health.ts'
 import { fullNameOf } from './service.ts'
 import { table } from './table.ts'
 import { ago } from './time.ts'

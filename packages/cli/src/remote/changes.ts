@@ -35,7 +35,7 @@ export interface LoggedCall extends JsonObject, Pick<LoggedChange, 'at' | 'node'
   readonly outcome: string
   readonly duration_ms?: number
   readonly refusal?: string
-  readonly guard?: { readonly verdict: string; readonly duration_ms: number }
+  readonly guard?: { readonly verdict: string; readonly duration_ms: number; readonly name?: string }
   readonly instance?: { readonly name: string }
   readonly request_id?: string
 }

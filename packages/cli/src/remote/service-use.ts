@@ -1,14 +1,14 @@
 /** Tells the person whether they can use a service, and what to run if a step is missing. */
 import type { ConnectionListJson } from '@rollcall/answers'
 import { RollcallError, type Service } from '@rollcall/client'
-import { needsOwnAccount, useOf } from '@rollcall/utils/service-use'
+import { needsOwnAccount, useOf, wayOf } from '@rollcall/utils/service-use'
 import { fullNameOf } from '../output/service.ts'
 import { shellQuote } from '../output/shell-quote.ts'
 import type { Context } from '../program/context.ts'
 
-/** Returns undefined if the service is not offered. */
+/** Returns undefined if the service is neither offered nor exposed. */
 export const useSentence = async (context: Context, service: Service): Promise<string | undefined> => {
-  const { calls } = service
+  const calls = wayOf(service)
   if (calls?.allowed === undefined) return undefined
   const connection = needsOwnAccount(calls) ? await connectionAt(context, service) : undefined
   const { kind, sentence } = useOf(calls, {

@@ -25,9 +25,11 @@ export const inactiveReasonOf = (
 }
 
 /** Returns false also if this node lacks the entity of the watcher. */
-export const isWatcherGone = ({ entities }: RegistryState, watcher: EntityId | undefined): boolean => {
-  const live = watcher && entities.get(watcher)?.live
-  return live !== undefined && (isSuspect(live) || (!live.active && beatOfUse(live) !== undefined))
+export const isWatcherGone = ({ entities, unrouted }: RegistryState, watcher: EntityId | undefined): boolean => {
+  const entity = watcher && entities.get(watcher)
+  if (entity === undefined) return false
+  const { entry, live } = entity
+  return unrouted.has(entry) || isSuspect(live) || (!live.active && beatOfUse(live) !== undefined)
 }
 
 export const isWatcherPresent = (state: RegistryState, watcher: EntityId | undefined): boolean =>

@@ -1,5 +1,5 @@
 /** Calls counted by service, tool and caller, and single calls. */
-import { callerText, kindOfOutcome } from '@rollcall/utils/call-words'
+import { callerText, kindOfOutcome, outcomeText } from '@rollcall/utils/call-words'
 import type { JSX } from 'preact'
 import type { CallLog, CallSummary } from './api.ts'
 import { callsPath } from './call-query.ts'
@@ -113,10 +113,11 @@ export const CallTable = ({ calls }: Pick<CallLog, 'calls'>): JSX.Element => (
               <Detail label="Instance" text={more.instance?.name} />
             </th>
             <td class="worst">
-              <b class="state">{outcome.replaceAll('_', ' ')}</b>
+              <b class="state">{outcomeText({ outcome, ...more }).replaceAll('_', ' ')}</b>
               <Detail label="Task" text={more.task && `task ${more.task}`} />
               <Detail label="Refusal" text={more.refusal?.replaceAll('_', ' ')} />
-              <Detail label="Guard" text={more.guard && `${more.guard.verdict} after ${more.guard.duration_ms} ms`} />
+              <Detail label="Guard" text={more.guard?.name} />
+              <Detail label="Verdict" text={more.guard && `${more.guard.verdict} after ${more.guard.duration_ms} ms`} />
             </td>
             <td title={`${actor.subject} from ${actor.address}`}>
               <Revealed text={callerText(actor)} />

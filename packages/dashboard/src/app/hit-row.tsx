@@ -1,8 +1,10 @@
 /** One result of a search: a service, or an instance that the search did not group. */
+
+import { blockOf } from '@rollcall/utils/service-use'
 import type { Entity } from './api.ts'
 import { splitWords } from './hits.ts'
 import { agentPath, Link, servicePath } from './router.tsx'
-import { blockOf, countText, stateText, toneOf } from './service-words.ts'
+import { countText, stateText, toneOf } from './service-words.ts'
 import { agentName } from './words.ts'
 
 /** Addresses that the row of a service names. */

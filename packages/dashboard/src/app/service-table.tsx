@@ -1,5 +1,5 @@
 /** Services, one row each. */
-import type { Use } from '@rollcall/utils/service-use'
+import { blockOf, type Use } from '@rollcall/utils/service-use'
 import { Fragment } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { Service } from './api.ts'
@@ -8,7 +8,7 @@ import { Revealed } from './revealed.tsx'
 import { Link, servicePath } from './router.tsx'
 import { COLUMNS, sortedPath, sortOf } from './service-query.ts'
 import { UseAnswer, useAnswers } from './service-use.tsx'
-import { blockOf, countText, instancesText, ownerName, toneOf } from './service-words.ts'
+import { countText, instancesText, ownerName, toneOf } from './service-words.ts'
 
 /** Time after the last move of the pointer for which rows keep their places. */
 const HOLD_MS = 4_000

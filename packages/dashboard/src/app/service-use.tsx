@@ -1,11 +1,12 @@
 /** Says whether the visitor can use a service, and leads to the step that is missing. */
 import type { ConnectionListJson } from '@rollcall/answers'
-import { needsOwnAccount, type Use, useOf } from '@rollcall/utils/service-use'
+import { needsOwnAccount, type Use, useOf, wayOf } from '@rollcall/utils/service-use'
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import { type Service, useApi } from './api.ts'
 import { connectionPath } from './connections.tsx'
 import { LoginLink, mayCall } from './login.tsx'
+import { WithCode } from './parts.tsx'
 import { Link } from './router.tsx'
 
 /**
@@ -16,8 +17,11 @@ export const useAnswers = (services: readonly Service[], path = '/v1/connections
   const isNeeded = useRef(false)
   isNeeded.current ||= services.some(({ calls }) => needsOwnAccount(calls))
   const { value } = useApi<ConnectionListJson>(isNeeded.current ? path : undefined)
-  return ({ calls, title }) =>
-    useOf(calls, { isCaller: mayCall(), connection: value?.connections.find((one) => one.service === title)?.state })
+  return (service) =>
+    useOf(wayOf(service), {
+      isCaller: mayCall(),
+      connection: value?.connections.find((one) => one.service === service.title)?.state,
+    })
 }
 
 export const UseAnswer = ({ service, use: { kind, answer } }: { service: Service; use: Use }): JSX.Element => {
@@ -35,10 +39,10 @@ export const UseAnswer = ({ service, use: { kind, answer } }: { service: Service
 export const UseSentence = ({ service }: { service: Service }): JSX.Element | null => {
   const path = connectionPath(service.title)
   const { kind, sentence } = useAnswers([service], `/v1${path}`)(service)
-  if (service.calls?.callable !== true) return null
+  if (wayOf(service)?.callable !== true) return null
   return (
     <p class={`verdict ${kind}`}>
-      {sentence}{' '}
+      <WithCode text={sentence} />{' '}
       {kind === 'connect' ? (
         <Link class="button" href={path}>
           Connect

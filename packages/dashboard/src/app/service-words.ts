@@ -38,10 +38,6 @@ export const stateText = (state = 'unknown'): string => state.replace('_', ' ')
 /** "is healthy", "has failed". */
 export const stateVerb = (state: string): string => `${state === 'failed' ? 'has' : 'is'} ${stateText(state)}`
 
-/** Returns why no call passes to a service whose state does not tell. */
-export const blockOf = ({ calls }: Pick<Service, 'calls'>): Service['calls'] =>
-  calls?.callable === false && calls.reason !== 'not_running' ? calls : undefined
-
 /** "check failed", "unknown: cut off from its node". */
 export const periodText = ({ state, reason }: Period): string => {
   if (reason === undefined) return state
@@ -93,7 +89,7 @@ export const servicesHeadline = (states: ServiceList['states']): readonly Phrase
 
 /** "The watcher docker-2 is gone." The sum over several watchers would count a service twice, so only one has a number. */
 export const watchersHeadline = (watchers: readonly Watcher[]): readonly Phrase[] => {
-  const gone = watchers.filter(({ present }) => !present)
+  const gone = watchers.filter(({ present, revoked }) => !present && revoked !== true)
   const [first] = gone
   if (first === undefined) return []
   if (gone.length > 1) return [{ text: `${plural(gone.length, 'watcher')} are gone.`, tone: 'silent' }]

@@ -38,8 +38,9 @@ export const Watchers = ({ cluster, nowMs }: { cluster: Cluster; nowMs: number }
 
 const Row = ({ watcher, cluster, nowMs }: { watcher: Watcher; cluster: Cluster; nowMs: number }) => {
   const { present, since, unobserved, last_heartbeat: beat, home_node: home, developer_handle: team } = watcher
+  const absent = watcher.revoked ? { tone: 'stopped', word: 'stopped' } : { tone: 'silent', word: 'gone' }
   return (
-    <tr class={present ? 'alive' : 'silent'}>
+    <tr class={present ? 'alive' : absent.tone}>
       <th scope="row">
         <Link class="name" href={agentPath(watcher.entity_id)} title={watcher.mark}>
           <span class="dot" />
@@ -47,7 +48,7 @@ const Row = ({ watcher, cluster, nowMs }: { watcher: Watcher; cluster: Cluster; 
         </Link>
       </th>
       <td class="worst num">
-        <b class="state">{present ? 'present' : 'gone'}</b>
+        <b class="state">{present ? 'present' : absent.word}</b>
         {since === undefined ? '' : ` for ${duration(nowMs - Date.parse(since))}`}
       </td>
       <td class="num">

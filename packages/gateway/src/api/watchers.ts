@@ -43,6 +43,7 @@ const watcherJson = (watcher: WatcherView): Static<typeof WatcherSchema> => {
     sources: summary,
     mark: labels?.[ID_LABEL] ?? '',
     present: isPresent,
+    ...(entity.inactiveReason === 'revoked' && { revoked: true }),
     ...(sinceMs !== undefined && { since: isoTime(sinceMs) }),
     ...(lastBeatMs !== undefined && { last_heartbeat: isoTime(lastBeatMs) }),
     ...(homeNode !== undefined && { home_node: homeNode }),

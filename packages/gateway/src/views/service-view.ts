@@ -55,7 +55,6 @@ export const readService = async (
     if (found !== undefined) holders.set(name, found.ok ? found.value.id : undefined)
     return holders.get(name) === id
   }
-  const callState = calls?.stateOf(entities)
   const json = {
     service_id: id,
     name,
@@ -65,7 +64,7 @@ export const readService = async (
     ...(developerHandle !== undefined && { developer_handle: developerHandle }),
     ...(declared === undefined ? impliedJson(entities, holdsName()) : declaredJson(declared)),
     ...healthJson(health, past),
-    ...(callState && { calls: callState }),
+    ...callsJson(calls, entities),
     ...offerJson(entities, instances),
   }
   return { service, entities, instances, json }
@@ -77,8 +76,18 @@ export const forCaller = (
   caller: Principal,
   json: ServiceJson,
 ): ServiceJson => {
-  const state = json.calls && calls?.stateOf(registry.catalog.entities(json.service_id as ServiceId), caller)
-  return state === undefined ? json : { ...json, calls: state }
+  if ((json.calls ?? json.relay) === undefined) return json
+  return { ...json, ...callsJson(calls, registry.catalog.entities(json.service_id as ServiceId), caller) }
+}
+
+const callsJson = (
+  port: GatewayContext['calls'],
+  entities: readonly EntityView[],
+  caller?: Principal,
+): Pick<ServiceJson, 'calls' | 'relay'> => {
+  const calls = port?.stateOf(entities, caller)
+  const relay = calls === undefined ? port?.relayStateOf(entities, caller) : undefined
+  return { ...(calls && { calls }), ...(relay && { relay }) }
 }
 
 const declaredJson = ({ record, fqan, rival, holdsName, expireMs }: ServiceView) => ({

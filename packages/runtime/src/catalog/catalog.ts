@@ -186,13 +186,16 @@ export class ServiceCatalog implements Catalog {
     if (held === undefined || !view.ok || !watches.watchers.has(id)) return undefined
     const isPresent = !isWatcherGone(state, id)
     const [services, unobserved] = [new Set<string>(), new Set<string>()]
+    let stopped = 0
     for (const entry of watches.entriesOf(id)) {
       const head = headOfEntity(state, entry)
       const service = head?.kind === 'record' ? impliedIdOf(head) : head?.id
       if (service === undefined || services.size === services.add(service).size || isPresent) continue
       const isItsOwn = ({ health, entityIds }: Instance): boolean =>
         health.is === 'unknown' && entityIds.some((one) => watches.get(one)?.watcher === id)
-      if (this.#instancesOf(head).some(isItsOwn)) unobserved.add(service)
+      const instances = this.#instancesOf(head)
+      if (instances.some(isItsOwn)) unobserved.add(service)
+      else if (instances.every(({ health }) => health.is === 'stopped')) stopped++
     }
     const { name, profile } = view.value.record
     return {
@@ -202,6 +205,7 @@ export class ServiceCatalog implements Catalog {
       sinceMs: isPresent ? undefined : endMsOf(state, held),
       services: services.size,
       unobserved: unobserved.size,
+      stopped,
     }
   }
 

@@ -96,9 +96,11 @@ export const liveliest = (state: RegistryState, heads: readonly Claimant[]): rea
 /** Both are greater than any time. */
 const [SUSPECT, HEALTHY] = [Number.MAX_SAFE_INTEGER - 1, Number.MAX_SAFE_INTEGER]
 
-const lifeOf = ({ entities }: RegistryState, members: Namesakes | undefined): number =>
+const lifeOf = (state: RegistryState, members: Namesakes | undefined): number =>
   allOf(members).reduce((best, { id }) => {
-    const live = entities.get(id)?.live
-    if (live?.active === true) return Math.max(best, isSuspect(live) ? SUSPECT : HEALTHY)
-    return Math.max(best, (live && beatOfUse(live)?.timeMs) ?? 0)
+    const entity = state.entities.get(id)
+    if (entity === undefined || state.unrouted.has(entity.entry)) return best
+    const { live } = entity
+    if (live.active) return Math.max(best, isSuspect(live) ? SUSPECT : HEALTHY)
+    return Math.max(best, beatOfUse(live)?.timeMs ?? 0)
   }, 0)

@@ -113,7 +113,7 @@ export class Comparer {
   async #statesOn(peer: NodeId, ids: readonly EntityId[]): Promise<ReadonlyMap<EntityId, Found>> {
     const states = new Map<EntityId, Found>()
     await pipeline(ids.values(), async (id) => {
-      states.set(id, foundIn(await this.#init.fetcher.peek(id, peer, TIMEOUT_MS)))
+      states.set(id, foundIn(this.#init.state, await this.#init.fetcher.peek(id, peer, TIMEOUT_MS)))
     })
     return states
   }
@@ -130,8 +130,9 @@ export class Comparer {
   }
 }
 
-const foundIn = ([delta, beat]: readonly Delta[]): Found =>
-  delta?.kind === 'entry' ? found(delta.entry, beat !== undefined) : MISSING
+/** A peer also sends the heartbeat of an instance that is out of routing. Rules are compared elsewhere, so ours stand for its own. */
+const foundIn = ({ unrouted }: RegistryState, [delta, beat]: readonly Delta[]): Found =>
+  delta?.kind === 'entry' ? found(delta.entry, beat !== undefined && !unrouted.has(delta.entry)) : MISSING
 
 const found = (entry: Entry, isActive: boolean): Found => {
   const { timeMs, hash } = itemOf(entry)

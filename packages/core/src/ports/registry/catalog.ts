@@ -121,6 +121,8 @@ export interface WatcherView {
   /** Services in which it has entries, and those of them that no other watcher observes while it is gone. */
   readonly services: number
   readonly unobserved: number
+  /** Those of them of which all instances are stopped, while it is gone. */
+  readonly stopped: number
 }
 
 /** Returns the health of one entity. Other observers of its instance may see more. */
