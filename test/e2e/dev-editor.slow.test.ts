@@ -65,7 +65,7 @@ test('dev --import --start prints an entry that calls all servers, keeps it vali
           async () => (await call('files:about')).structuredContent,
         )
         pid = value.pid
-        assert.deepEqual(value, { pid, args: ['hush'], key: 'hush-0123456789', cwd: realpathSync(desk.home) })
+        assert.deepEqual(value, { pid, args: ['hush'], key: '…', cwd: realpathSync(desk.home) })
         assert.match(await text('files:erase'), /does not offer/)
         assert.equal((await use('describe_tool', { id: 'files:about' })).structuredContent.tool.description, 'Uses …')
         await dev.printed(/broken does not work: node has exited with code 3.*watcher\.log/, 60_000)

@@ -208,12 +208,12 @@ test('the URL of a developer that only some callers can use is kept, with a warn
   assert.equal(await update({ profile_url: '' }), undefined)
 })
 
-test('Python is told of a value of another type once', { skip: withoutPython }, async () => {
+test('Python is told of a value beyond its limit once', { skip: withoutPython }, async () => {
   const printed = await runPython(`
 import logging, sys
 logging.basicConfig(stream=sys.stdout, format="%(message)s")
-Client("${url}", Key.generate()).ensure("python-types", transport={"type": "http"})`)
-  assert.match(printed, /^transport is not a string.*\n$/)
+Client("${url}", Key.generate()).ensure("python-types", transport="x" * 200)`)
+  assert.match(printed, /^transport has 200 characters.*\n$/)
 })
 
 test('a search refuses an invalid filter, and names it', async () => {

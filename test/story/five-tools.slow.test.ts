@@ -111,7 +111,7 @@ test('18. with the key locked away, a team makes a token for five tools, which r
     )
     assert.match(
       await done('audit log --calls', payments),
-      /agent.* called payments\/ledger:refund.*guard: refused after \d+ ms/,
+      /agent.* called payments\/ledger:refund.*guard: \S+ refused after \d+ ms/,
     )
 
     const restart = (node, signal) => async () => {
