@@ -89,10 +89,24 @@ const agent = async (name) => watched(name, await startAgent())
 const beating = after(exposed, ({ beat }) => beat())
 const serverDies = ({ server }) => void server.close()
 
-/** By state, the ways to have a service in it. `again` is for a state that time ends. */
+/** A tool's own errors count once they come from three callers. */
+const losesItsDatabase = async ({ name, server, call }) => {
+  server.answer = () => ({ content: [], isError: true })
+  const callers = [support, member, await mint.support()]
+  const beforeRule = () =>
+    eventually(`${name} to be failing`, async () => {
+      for (const token of callers) await call(token, 'get_balance')
+      return (await instancesOf(name))[0].state === 'failing'
+    })
+  await beforeRule()
+  return { beforeRule }
+}
+
+/** By state, the ways to have a service in it. `again` and `beforeRule` are for the states that time ends. */
 const STATES = {
   healthy: { ledger, agent, exposed: beating },
   not_checked: { ledger: (name) => ledger(name, { check: 'none' }) },
+  failing: { ledger: after(ledger, losesItsDatabase) },
   suspect: { exposed: after(exposed, ({ beat, cut }) => ({ again: () => beat().then(cut) })) },
   failed: { ledger: after(ledger, serverDies), agent: after(agent, serverDies) },
   starting: { exposed },
@@ -221,6 +235,8 @@ const compare = async ({ name, state, again, call }) => {
 for (const cases of Object.values(RULES))
   for (const [title, rule] of Object.entries(cases))
     test(`R13: the surfaces agree with a call: ${title}`, async () => {
+      if (typeof rule === 'string') await applied('[teams.payments]\n[teams.support]\n', '--prune')
+      for (const { beforeRule } of services) await beforeRule?.()
       await (typeof rule === 'string' ? applied(`[teams.payments]\n[teams.support]\n${rule}`, '--prune') : rule())
       const said = {}
       const expected = {}
