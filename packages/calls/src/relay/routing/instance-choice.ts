@@ -2,16 +2,29 @@
  * Chooses among the instances of an exposed service. A relayed request is never sent twice, so no watcher can pass a caller on, and
  * the node itself remembers where the requests of a caller fail (R7, H9).
  */
-import { type EntityView, type Principal, routable, routeRankOf } from '@rollcall/core'
+import { ANONYMOUS, type EntityView, type Principal, routable, routeRankOf } from '@rollcall/core'
+import { declaredProtocols, foldText } from '@rollcall/protocol'
 import { FailureStreaks } from '@rollcall/utils'
 import { partyOf } from '../../health/party.ts'
 import { Trials } from '../../health/trials.ts'
 import type { RelayInit } from '../../host.ts'
+import { hashFor } from '../../route-call.ts'
 
 /** Outcomes as the log of calls has them. `tool_error` stands for a status of 500 or more. */
 const FAILURES: ReadonlySet<string> = new Set(['tool_error', 'call_interrupted', 'agent_offline'])
 
 const keyOf = ({ subject }: Principal, { id }: EntityView): string => `${id} ${subject}`
+
+/** An agent's task and a session of MCP's SSE transport are at one instance, and no header of a request tells at which. */
+const keepsState = ({ record: { profile } }: EntityView): boolean =>
+  foldText(profile.transport ?? '') === 'sse' || declaredProtocols(profile).includes('a2a')
+
+/** Strangers share a subject, so their addresses tell them apart. */
+const ownAmong = (caller: Principal, address: string, among: readonly EntityView[]): EntityView => {
+  const who = caller.id === ANONYMOUS.id ? { ...caller, subject: address } : caller
+  const ranked = among.map((entity) => ({ entity, rank: hashFor(who, entity) }))
+  return ranked.reduce((first, other) => (other.rank < first.rank ? other : first)).entity
+}
 
 export class InstanceChoice {
   readonly #init: RelayInit
@@ -24,7 +37,7 @@ export class InstanceChoice {
   }
 
   /** @param connected the instances that allow the caller and have a tunnel. */
-  choose(caller: Principal, connected: readonly EntityView[]): EntityView | undefined {
+  choose(caller: Principal, address: string, connected: readonly EntityView[]): EntityView | undefined {
     const { registry, random } = this.#init
     const failing = connected.filter(({ isFailing }) => isFailing)
     const party = failing[0] && partyOf(registry, caller, failing[0])
@@ -33,6 +46,7 @@ export class InstanceChoice {
     const routes = routable(connected)
     const working = routes.filter((entity) => !this.#hasMoved(caller, entity))
     const among = working.length > 0 ? working : routes
+    if (among.length > 1 && among.some(keepsState)) return ownAmong(caller, address, among)
     return among[Math.floor(random.next() * among.length)]
   }
 

@@ -74,7 +74,7 @@ interface Named {
 
 export const locator =
   ({ registry }: RelayInit, directory: Directory, choice: InstanceChoice): Locate =>
-  async ({ target, principal, mayRead, pinned }) => {
+  async ({ target, principal, mayRead, pinned, entered }) => {
     const readiness = registry.cluster.readiness('reads')
     if (!readiness.ready) return fail('node_not_ready', 'the node is not ready; the request was not sent')
     const named = await namedBy(target, mayRead, registry, directory)
@@ -111,7 +111,7 @@ export const locator =
           ...fail('not_found', 'requests fail at the instance of this MCP session; start a new session'),
           called,
         }
-    } else if (isOfService) chosen = choice.choose(principal, connected)
+    } else if (isOfService) chosen = choice.choose(principal, entered?.address ?? '', connected)
     const id = chosen?.id ?? named.id
     const lastBeatMs = chosen === undefined ? newestBeatOf(allowed) : chosen.lastBeatMs
     const scope = chosen && policyAt(registry, chosen).scope

@@ -79,6 +79,27 @@ test('R7: an MCP session stays with its instance at every node, and ends with it
   assert.deepEqual([error.summary, typeof error.details.last_heartbeat], ['503 agent_offline', 'string'])
 })
 
+for (const [kind, fields] of Object.entries({
+  agent: { capability_summary: { protocols: ['a2a'] } },
+  sse: { transport: 'sse' },
+}))
+  test(`R7: at every node, a caller stays with one instance that keeps state outside a session: ${kind}`, async (t) => {
+    const { secret } = await owner.createService(kind)
+    for (const name of ['a', 'b', 'c']) {
+      const server = await startAgentServer(name)
+      const instance = await startInstance(fields, {
+        secret,
+        registries: [urls[0]],
+        expose: server.port,
+        allow: ['anyone'],
+      })
+      t.after(() => instance.stop().then(server.close))
+      for (const relay of relays) await reachable(`${relay}/${instance.id}`)
+    }
+    const names = await Promise.all(relays.map((relay) => answering(`${relay}/acme/${kind}`)))
+    assert.match(names.join(), /^([abc]),\1,\1$/)
+  })
+
 test('R7: a service sends no calls to an instance that is connected but not active', async (t) => {
   const { secret } = await owner.createService('mixed')
   const [healthy, idle] = [await startAgentServer('healthy'), await startAgentServer('idle')]
