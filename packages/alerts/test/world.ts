@@ -91,7 +91,11 @@ export class World {
     const isAlive = (): boolean => node.runtime === runtime
     const note = (message: string, fields: unknown): void => void node.warned.push(message + JSON.stringify(fields))
     const service = new AlertService({
-      config: { node: { name: node.id }, alerts: { downAfterSeconds: this.downAfterMs / 1_000, upAfterSeconds: 30 } },
+      config: {
+        node: { name: node.id },
+        http: { dashboardUrl: '' },
+        alerts: { downAfterSeconds: this.downAfterMs / 1_000, upAfterSeconds: 30 },
+      },
       receivers,
       ports: { calls: this.callsAt(node) },
       registry: runtime.registry,

@@ -77,7 +77,7 @@ export const NODE_SETTINGS = [
     format: FORMATS.optional_url,
     default: '',
     reason:
-      'URL at which browsers reach the dashboard; the same on every node. Links for connecting an account begin with it, and so does the redirect URI that providers get. Empty: http.public_url.',
+      'URL at which browsers reach the dashboard; the same on every node. Links in alerts and for connecting an account begin with it, and so does the redirect URI that providers get. Empty: http.public_url.',
   },
   {
     key: 'http.trust_proxy',

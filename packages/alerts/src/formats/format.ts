@@ -16,7 +16,7 @@ export interface Format {
 export interface RenderContext {
   readonly secret: string
   readonly nowMs: number
-  /** Public URL of this node; empty if it has none. */
+  /** Where browsers reach the dashboard: `http.dashboard_url`, or else this node. Empty if it has no public URL. */
   readonly nodeUrl: string
   readonly ledger: Ledger
   /** Applies the filters of the receiver. */

@@ -172,7 +172,8 @@ export class Sender {
 
   #render(message: Message): Rendered {
     const { format, secret } = this.receiver
-    const [nowMs, nodeUrl] = [this.#init.clock.wallMs(), this.#init.registry.cluster.self().url]
+    const { clock, config, registry } = this.#init
+    const [nowMs, nodeUrl] = [clock.wallMs(), config.http.dashboardUrl || registry.cluster.self().url]
     const isWanted = (event: AlertEvent): boolean => event.type === 'test' || wants(this.receiver, typeOf(event), event)
     return FORMATS[format].render(message, { secret, ledger: this.#ledger, isWanted, nowMs, nodeUrl })
   }

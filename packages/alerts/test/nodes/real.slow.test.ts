@@ -33,6 +33,7 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
     ROLLCALL_ALERTS_WEBHOOK_URL: `${hook.url.replace('//', '//user:hidden-password@')}/hook`,
     ROLLCALL_ALERTS_WEBHOOK_SECRET: `${newSecret()} ${hook.secret}`,
     ROLLCALL_ALERTS_RECEIVERS: JSON.stringify(receivers),
+    ROLLCALL_HTTP_DASHBOARD_URL: 'https://rollcall.example.org/',
   })
   cluster = nodes
   const [sender, other] = [...nodes.nodes].sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1))
@@ -58,6 +59,7 @@ test('alerts of real nodes', { skip: alertmanagerMissing }, async (t) => {
     await arrived('entity.down', first)
     const [alert] = (await firing(NAME)).value
     assert.equal(alert?.annotations.event_id, hook.seen.events[0]?.id)
+    assert.match(hook.seen.events[0].url, /^https:\/\/rollcall\.example\.org\/services\//)
     assert.equal(hook.seen.authorization, `Basic ${btoa('user:hidden-password')}`)
     assert.ok(hook.seen.hanging > 0)
   })
