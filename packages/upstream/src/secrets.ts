@@ -1,6 +1,6 @@
 /** A server may repeat its arguments, variables or keys, as in the default of a parameter. Records reach every reader. */
 import { unescape as unescaped } from 'node:querystring'
-import { cutText, isSecretName, looksRandom, splitUrl } from '@rollcall/protocol'
+import { cutText, isSecretName, KNOWN_TOKEN, looksRandom, splitUrl } from '@rollcall/protocol'
 import { hideSecrets } from './secret-forms.ts'
 import type { Environment, HeaderMap, RequestOptions } from './types.ts'
 
@@ -15,16 +15,22 @@ export const likelySecrets = (command: readonly string[], variables: Environment
   )
 }
 
+type NamedValue = readonly [name: string, text: string]
+
+/** The name of an argument is the option before it. */
+const namedValues = (command: readonly string[], variables: Environment): readonly NamedValue[] =>
+  [
+    ...command.map((word, at) => /^([\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [command[at - 1], word]),
+    ...Object.entries(variables),
+  ].map(([name = '', text = '']) => [name, text])
+
+const passwordInUrl = (text: string): string => /\/\/[^/\s:]*:([^/\s]*)@/.exec(text)?.[1] ?? ''
+
 /** For logs and errors. A password may be a plain word such as `postgres`, which a description has to keep. */
-export const namedSecrets = (command: readonly string[] = [], variables: Environment = {}): readonly string[] => {
-  const options = command.map((word, at) => /^([\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [command[at - 1], word])
-  return [...options, ...Object.entries(variables)]
-    .flatMap(([name = '', text = '']) => [
-      isSecretName(name) ? text : '',
-      /\/\/[^/\s:]*:([^/\s]*)@/.exec(text)?.[1] ?? '',
-    ])
+export const namedSecrets = (command: readonly string[] = [], variables: Environment = {}): readonly string[] =>
+  namedValues(command, variables)
+    .flatMap(([name, text]) => [isSecretName(name) ? text : '', passwordInUrl(text)])
     .filter(({ length }) => length >= 4)
-}
 
 /** Returns the values of headers, and their longer parts, such as the token after `Bearer`. */
 export const headerSecrets = (headers: Readonly<Record<string, string>>): readonly string[] =>
@@ -80,13 +86,31 @@ export const likelyKeys = (
 /** Such as `postgres`, a usual password and also a usual word. */
 export const isNoWord = (text: string): boolean => text.length >= 16 || (text.length >= 8 && /[^a-z ]/i.test(text))
 
+/** Base64 can begin with a slash too, but has no dot. */
+const isPath = (text: string): boolean => /^(?:[~.]{0,2}\/|[a-z]:\\).*\./i.test(text)
+
+/** As in `SORT_KEY=created_at`. */
+const isKeyOfData = ([name, text]: NamedValue): boolean =>
+  /key$/i.test(name) && !/api|access|auth|private|secret/i.test(name) && /^[a-z_-]{1,23}$/i.test(text)
+
+/** A result is wrong without the ids and names that it refers to, so a value without a secret name must be long and random. */
+const isKeyOfProgram = ([name, text]: NamedValue): boolean => {
+  if (isSecretName(name)) return isNoWord(text) && !isPath(text) && !isKeyOfData([name, text])
+  if (!/^[\w+.-]+={0,2}$/.test(text)) return false
+  const isId = /(?:^|[_-])ids?$/i.test(name) || /[a-z]Ids?$/.test(name)
+  const isRandom = (text.match(/[^\W_]{16,}/g) ?? []).some((run) => /\d/.test(run) && /[a-z]/i.test(run))
+  return KNOWN_TOKEN.test(text) || (isRandom && !isId && !text.includes('.'))
+}
+
 /**
- * Returns those of `likelySecrets` and `namedSecrets` that a result must not have either. It leaves out paths, packages and URLs, because
+ * Returns the values that no result of a local server may have. Unlike `likelySecrets`, it leaves out paths, packages, URLs and ids:
  * the results of a filesystem server, for example, are useless without the folder in its arguments.
  */
 export const programKeys = (command: readonly string[], variables: Environment): readonly string[] => [
-  ...namedSecrets(command, variables).filter(isNoWord),
-  ...likelySecrets(command, variables).filter((text) => /^[\w+-]+={0,2}$/.test(text) && looksRandom(text)),
+  ...namedValues(command, variables).flatMap(([name, text]) => [
+    ...(isKeyOfProgram([name, text]) ? [text] : []),
+    ...[passwordInUrl(text)].filter(isNoWord),
+  ]),
   ...likelyKeys(
     [...command, ...Object.values(variables)].flatMap((text = '') => /https?:\/\/\S+/.exec(text) ?? []),
     {},
