@@ -46,6 +46,22 @@ test('S4e: a node that was down for hours accepts no token, also after a restart
     assert.ok(old.isReady)
   }))
 
+test('S4e: the wait outlasts the time after which a node forgets silent members', () =>
+  afterOutage(2 * HOUR_MS, async ({ cluster, old, start }) => {
+    old.settings = { forgetMs: 600_000 }
+    await start(old)
+    await cluster.pass(1_200_000)
+    assert.equal(old.isReady, false)
+  }))
+
+test('S4e: a node that does not wait uses up the trust, so that no later copy of its disk has it', () =>
+  withCluster(2, async (cluster) => {
+    const [node] = cluster.nodes
+    node.isTrusted = true
+    await cluster.pass(2_000)
+    assert.equal(node.isTrusted, false)
+  }))
+
 test('S4e: a whole cluster starts by itself after a night without power', () =>
   afterOutage(10 * HOUR_MS, async ({ cluster, start, accepts }) => {
     await start(...cluster.nodes)

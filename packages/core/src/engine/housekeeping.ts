@@ -102,9 +102,9 @@ export const flush = (context: StepContext, { isLast }: { readonly isLast: boole
   // No tick follows that would gossip the waiting renewals.
   if (isLast) gossipRenewals(context, { beforeMs: Number.POSITIVE_INFINITY, limit: Number.POSITIVE_INFINITY })
   for (const member of state.members.all()) {
-    // A node that forgot the members with a new key would serve again, as a cluster of its own.
+    // A node that forgot the members with a new key, or those for which it waits (S4e), would serve again, as a cluster of its own.
     const isGone = context.monotonicMs - member.heardMs >= state.settings.forgetMs
-    if (isGone && !state.members.withNewKey.has(member.id)) forgetNode(context, member.id)
+    if (isGone && !state.hasOldData && !state.members.withNewKey.has(member.id)) forgetNode(context, member.id)
     else saveMember(context, member)
   }
   context.store.push(putClock(Math.max(context.nodeMs, state.run)))

@@ -61,8 +61,9 @@ export class CatchUp {
   /** Retries the syncs that are still missing. Call it periodically. */
   continue(): void {
     if (this.isEdgeBehind) for (const peer of connectedFullNodes(this.#init)) void this.with(peer)
+    // A node that does not wait takes it too, or else a later snapshot of its disk would be trusted.
+    if (this.#init.takeTrust?.() === true) this.#isVouchedFor = true
     if (this.#init.state.ready) return
-    if (this.#init.state.hasOldData && this.#init.takeTrust?.() === true) this.#isVouchedFor = true
     for (const peer of this.#pending()) void this.with(peer)
     this.#decide()
   }
