@@ -67,6 +67,10 @@ test('routes for operators need their token, and edge nodes answer them themselv
 })
 
 test('the server accepts no route that was not declared', () => {
-  const { app } = new HttpServer({ registry: {}, settings: configWith(), clock: systemClock })
+  const { app } = new HttpServer({
+    registry: { cluster: { watchFor: () => {} } },
+    settings: configWith(),
+    clock: systemClock,
+  })
   assert.throws(() => app.get('/secret', async () => ''), /GET \/secret is not declared/)
 })

@@ -102,6 +102,19 @@ test('V4: a report round-trips, and its reader skips unknown items and fills in 
     unconnected: [],
     tokenless: ['192.0.2.7', '2001:db8::7'],
     duplicates: [],
+    problems: [
+      {
+        kind: 'later',
+        severity: 'error',
+        key: 'later a',
+        nodes: [node],
+        text: 'a fails',
+        remedy: 'mend it',
+        sinceMs: 5,
+      },
+    ],
+    withOtherEntries: [node],
+    withOtherRules: [],
   }
   assert.deepEqual(unwrap(decodeReport(encodeReport(report))), report)
   const later = unwrap(
