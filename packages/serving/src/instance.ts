@@ -247,11 +247,11 @@ export class ServedInstance {
     return { tools, ...(await this.#skills.report(this.#server(false), approved)) }
   }
 
-  /** Every task that has outlasted its first call ends here, once. */
   get #timeoutMs(): number {
     return this.#entry.target().timeoutMs ?? this.#host.defaults.timeoutMs ?? TIMEOUT_MS
   }
 
+  /** Every task that has outlasted its first call ends here, once. */
   #onTaskEnd({ key, state, call }: EndedTask): void {
     if (call !== undefined) this.#judge.onTaskEnd(call.envelope, state)
     if (call?.envelope.callId === undefined) return this.#endReports.add({ key, state })

@@ -149,3 +149,7 @@ export const keyOf = ({ name, id }: Pick<Target, 'name' | 'id'>): string => JSON
 
 /** Sources keep the targets of different projects apart, because they do not know whose labels count. */
 export const keyInPlace = (target: Target): string => `${target.place} ${keyOf(target)}`
+
+/** Returns true if the check goes to the host and port that take the calls. */
+export const checksServer = ({ check, address = '' }: Target): boolean =>
+  typeof check !== 'object' || URL.parse(check.url)?.host === URL.parse(address)?.host

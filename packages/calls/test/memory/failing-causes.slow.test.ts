@@ -91,6 +91,16 @@ test('H9: a server that takes no connection is failing after one call, although 
   assert.equal((await shows('down', 1)).cause, 'its server takes no connection')
 })
 
+test('H9: a server that takes connections again is healthy at its next check, also if that has a URL of its own', async (t) => {
+  const kind = { ...STATELESS, entry: (one) => ({ ...STATELESS.entry(one), check: `tcp://127.0.0.1:${one.port}` }) }
+  const { replicas, callerOf, shows } = await startLedger(t, firm, kind, 1, { interval: '10s' })
+  replicas[0].close()
+  await callerOf(tokens[0])()
+  await replicas[0].reopen()
+  await shows('down', 1)
+  await shows('healthy', 0)
+})
+
 test("H9: a replica that refuses its owner's secret degrades its service without any call", async (t) => {
   const { replicas, shows } = await startLedger(t, firm, STATELESS, 2, { interval: '2s' })
   replicas[0].answer = answerWith(401)

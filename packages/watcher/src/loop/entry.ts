@@ -10,7 +10,7 @@ import { Obstacles, verdictOfObstacle } from '../offers/obstacles.ts'
 import { obstacleOfAgent } from '../offers/offer.ts'
 import { secretInReach } from '../offers/secret-paths.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
-import type { Target } from '../target.ts'
+import { checksServer, type Target } from '../target.ts'
 import { adviceOnCheck, adviceOnReading, adviceOnStart, gapOf, hasLogin } from './advice.ts'
 import { Description } from './description.ts'
 import { Observer, observedPart } from './observer.ts'
@@ -267,10 +267,10 @@ export class Entry {
     if (isUp !== (this.#isUp ?? true)) this.#emit(isUp ? 'up' : 'down', isUp ? undefined : this.#cause)
     this.#isUp = isUp
     this.#standing.onResult(this.#target, isUp)
-    const { check } = this.#target
     // A server that comes back after a failure has restarted.
     if (!isUp) this.#callHealth.reset()
-    else if (isAlive(result) && check !== 'none') this.#callHealth.onPassedCheck(check === undefined)
+    else if (isAlive(result) && this.#target.check !== 'none')
+      this.#callHealth.onPassedCheck(checksServer(this.#target))
     // Neither a reading that follows nor a write that fails may delay a goodbye.
     if (!isUp) this.publisher.announce()
     // A new description is written at the end of the visit.
