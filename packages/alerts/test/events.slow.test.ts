@@ -1,6 +1,7 @@
 /** Which events there are, and which there are not. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { FEATURE_NAMES } from '@rollcall/protocol'
 import { secretKey } from '../../runtime/test/support/service.ts'
 import { eventsOf, receiver, World } from './world.ts'
 
@@ -118,6 +119,27 @@ test('W9: a rolling change of a setting alerts nobody, and one that stops halfwa
   assert.deepEqual(world.take(), [])
   await restartWith(world.cluster.node(2), 300_000)
   await world.pass(300)
+  assert.deepEqual(world.take(), ['cluster.problem node-2'])
+})
+
+test('W9: while a node of 0.6.0 serves, which would word them wrongly in a retry, the new types are not sent', async () => {
+  const world = await World.start()
+  const { nodes } = world.cluster
+  const members = () => nodes.flatMap(({ state }) => [...state.members.all()])
+  const earlier = { get: () => FEATURE_NAMES.filter((name) => name !== 'failing'), set: () => {}, configurable: true }
+  const changed = world.cluster.node(2)
+  await world.stop(changed)
+  changed.settings = { thresholdMs: 400_000 }
+  await world.startAll(5)
+  for (const member of members()) Object.defineProperty(member, 'supported', earlier)
+  const agent = await world.agent('a', world.node(1))
+  world.kill(agent)
+  await world.pass(60)
+  await world.node(1).deregister(agent)
+  await world.pass(300)
+  assert.deepEqual(world.take(), ['entity.down a'])
+  for (const member of members()) Object.defineProperty(member, 'supported', { value: FEATURE_NAMES, writable: true })
+  await world.pass(400)
   assert.deepEqual(world.take(), ['cluster.problem node-2'])
 })
 

@@ -69,7 +69,12 @@ test('rows go after three days, except an outage that has not ended; a full ledg
 test('the work per event does not grow with the events that its subject already has', () => {
   const clock = new ManualClock()
   const [ledger, nowMs] = [new Ledger(clock), clock.wallMs()]
-  const backlog = new Backlog(() => receiversOf([receiver('ops')])[0] ?? assert.fail(), ledger, clock)
+  const backlog = new Backlog(
+    () => receiversOf([receiver('ops')])[0] ?? assert.fail(),
+    ledger,
+    clock,
+    () => false,
+  )
   let reads = 0
   const counting: ProxyHandler<AlertEvent> = {
     get: (row, key) => {

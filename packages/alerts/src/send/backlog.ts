@@ -19,6 +19,7 @@ export class Backlog {
   readonly #receiver: () => Receiver
   readonly #ledger: Ledger
   readonly #clock: Clock
+  readonly #hasOutdatedSender: () => boolean
   /** Ids of events, with the monotonic time since which each may be sent. */
   readonly #waiting = new Map<string, number | undefined>()
   /** Waiting events that no filter has seen yet. */
@@ -28,7 +29,8 @@ export class Backlog {
   readonly #deliveries = new Map<string, Delivery>()
   readonly #unsettled = new Map<string, Delivery>()
 
-  constructor(receiver: () => Receiver, ledger: Ledger, clock: Clock) {
+  constructor(receiver: () => Receiver, ledger: Ledger, clock: Clock, hasOutdatedSender: () => boolean) {
+    this.#hasOutdatedSender = hasOutdatedSender
     this.#receiver = receiver
     this.#ledger = ledger
     this.#clock = clock
@@ -101,6 +103,7 @@ export class Backlog {
     const type = typeOf(event)
     if (!SENT_TYPES.has(type)) return 'skip'
     if (isEnd(event)) {
+      if (type === 'alert.ended' && this.#hasOutdatedSender()) return 'skip'
       // A node of an earlier release sends no `alert.ended`, and may since have sent the next outage.
       if (type === 'alert.ended' && chain.slice(at + 1).some((later) => this.hasSent(later))) return 'skip'
       const isKnown = (one: AlertEvent): boolean => told.includes(one) || this.#isNews(one)

@@ -8,6 +8,7 @@ import { idOf } from '../ids.ts'
 import type { AlertsInit, PostAnswer } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, MESSAGE_EVENTS_MAX } from '../ledger/rows.ts'
+import { hasOutdatedSender } from '../outdated-senders.ts'
 import { Backlog } from './backlog.ts'
 import { afterAttempt, GONE, problemOf } from './outcome.ts'
 import { type Receiver, wants } from './receiver.ts'
@@ -46,7 +47,12 @@ export class Sender {
     this.receiver = of.receiver
     this.#ledger = of.ledger
     this.#share = of.share
-    this.backlog = new Backlog(() => this.receiver, of.ledger, init.clock)
+    this.backlog = new Backlog(
+      () => this.receiver,
+      of.ledger,
+      init.clock,
+      () => hasOutdatedSender(init.registry),
+    )
     of.ledger.subscribe((_, row) => {
       const isDelivered = row?.kind === 'delivery' && row.receiver === this.receiver.id && row.state === 'delivered'
       if (isDelivered && !this.isDisabled) this.failure = undefined

@@ -5,6 +5,7 @@ import { ACCESS_SUBJECT, isOpen, PROBLEM_PREFIX } from '../event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
+import { hasOutdatedSender } from '../outdated-senders.ts'
 import { closing, type Description, fitted, recoveryMs, type Scene, type Verdict } from './finding.ts'
 
 const READ_MS = 1_000
@@ -62,6 +63,7 @@ export class ClusterProblems {
     const { diverges, patienceMinutes = 0, alert } = declarationOf(first) ?? {}
     // A node that is down falls behind, and its own alert stands for that.
     if (diverges && first.nodes.every((id) => this.#outages.has(id))) return 'unclear'
+    if (alert !== 'access.differs' && hasOutdatedSender(scene.registry)) return 'unclear'
     return {
       type: alert === 'access.differs' ? alert : 'cluster.problem',
       holdMs: Math.max(scene.downAfterMs, 60_000 * patienceMinutes),

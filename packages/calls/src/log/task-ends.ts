@@ -81,7 +81,8 @@ export class LoggedEnds {
     }))
     const answers = await this.#ask([this.#host.registry.cluster.nodeId, ...this.#host.peers.connected()], ends)
     // A node of 0.6.0 may have the first line, and has counted it as a whole call.
-    const mayBeCounted = [...answers.values()].some((joins) => joins.length === 0)
+    const { vitals } = this.#host.registry
+    const mayBeCounted = vitals.members().some((id) => vitals.member(id)?.isOutdated)
     const held: Held[] = []
     for (const [at, end] of ends.entries()) {
       const join = bestJoin(answers, at)
@@ -190,7 +191,11 @@ export class LoggedEnds {
       }
     }
     const members = [self, ...registry.vitals.members().filter((id) => registry.vitals.member(id)?.isEdge !== true)]
-    for (const [key, { lacking }] of this.#held) if (members.every((id) => lacking.has(id))) done.add(key)
+    for (const [key, { line, lacking }] of this.#held) {
+      if (done.has(key) || !members.every((id) => lacking.has(id))) continue
+      done.add(key)
+      if (line?.outcome !== undefined) this.#recorder.count(line.outcome, line.durationMs ?? 0, line)
+    }
     if (done.size === 0) return
     await this.#log.flush()
     await rows.write([...done].map((key) => [PREFIX + key, undefined]))

@@ -9,7 +9,7 @@ import {
   type RegistryState,
   type Vitals,
 } from '@rollcall/core'
-import { type Beat, type EntityId, type NodeId, recordIn } from '@rollcall/protocol'
+import { type Beat, type EntityId, FEATURE_NAMES, type NodeId, recordIn } from '@rollcall/protocol'
 import type { Fetcher } from '../replication/fetcher.ts'
 
 export class VitalsService implements Vitals {
@@ -77,9 +77,10 @@ export class VitalsService implements Vitals {
     const { members, orphans } = this.#state
     const member = members.get(id)
     if (member === undefined) return undefined
-    const { name, heardMs, status, isLeaving = false } = member
+    const { name, heardMs, status, supported, isLeaving = false } = member
     const isServing = status?.ready === true && !orphans.unreachable.has(id)
-    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing }
+    const isOutdated = FEATURE_NAMES.some((feature) => supported?.includes(feature) === false)
+    return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing, isOutdated }
   }
 
   async askPeer(id: EntityId, peer: NodeId, timeoutMs: number): ReturnType<Vitals['askPeer']> {

@@ -66,4 +66,6 @@ export interface MemberVitals {
   readonly isEdge: boolean
   /** It is reachable and ready. */
   readonly isServing: boolean
+  /** It lacks a feature of this release. */
+  readonly isOutdated: boolean
 }
