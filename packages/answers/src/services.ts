@@ -35,6 +35,9 @@ const CallsSchema = Type.Object(
         { description: 'Why that caller may not, as /v1/can says it.' },
       ),
     ),
+    failing: Type.Optional(
+      Type.Boolean({ description: 'The calls of that caller would pass, but only to failing instances.' }),
+    ),
     tools: Type.Optional(
       Type.Object(
         { allowed: Type.Integer(), total: Type.Integer() },

@@ -148,7 +148,7 @@ export class Callability {
       return { ...state, allowed: false, refusal: { cause: refusedBecause(decision), remedy: decision.remedy } }
     // Together with `callable`, this promises a call, so both must hold at the same instance.
     const own = fault === undefined ? this.faultAmong(instances)?.obstacle : undefined
-    if (own === undefined) return { ...state, allowed: true }
+    if (own === undefined) return { ...state, allowed: true, ...(this.areFailing(instances) && { failing: true }) }
     const cause = `no call passes to the instances that allow you (${own.cause})`
     return { ...state, allowed: false, refusal: { cause, remedy: own.remedy } }
   }
@@ -161,6 +161,13 @@ export class Callability {
     const [entity] = entities.toSorted((one, other) => routeRankOf(one) - routeRankOf(other))
     const obstacle = entity && this.obstacleOf(entity)
     return entity && obstacle && { entity, obstacle }
+  }
+
+  /** Returns true if a call could pass to some of these instances, and all of those are failing. */
+  areFailing(entities: readonly EntityView[]): boolean {
+    const isOpen = (entity: EntityView): boolean => this.obstacleOf(entity) === undefined
+    const failing = entities.filter(({ isFailing }) => isFailing)
+    return failing.some(isOpen) && entities.every((entity) => entity.isFailing === true || !isOpen(entity))
   }
 
   blocked(): readonly BlockedService[] {

@@ -40,6 +40,8 @@ export type CallState = ({ readonly callable: true } | ({ readonly callable: fal
   readonly allowed?: boolean
   /** Why it is not, in the words of `rollcall can`. */
   readonly refusal?: Pick<Obstacle, 'cause' | 'remedy'>
+  /** Its calls would pass, but only to instances that are failing. */
+  readonly failing?: boolean
   /** Present if it is allowed only some of the tools. */
   readonly tools?: { readonly allowed: number; readonly total: number }
 }

@@ -8,6 +8,7 @@ export interface ServiceCalls {
   readonly remedy?: string
   readonly login?: string
   readonly allowed?: boolean
+  readonly failing?: boolean
   readonly refusal?: { readonly cause: string; readonly remedy: string }
   readonly tools?: { readonly allowed: number; readonly total: number }
 }
@@ -58,6 +59,7 @@ export const useOf = (calls: ServiceCalls | undefined, { isCaller, connection }:
       ? use('no', 'no access', `You may not call it${refusal ? `: ${refusal.cause}. ${refusal.remedy}` : '.'}`)
       : use('log_in', 'log in first', 'To call it, you need a login or a token with the scope call.')
   const what = tools === undefined ? 'it' : `${tools.allowed} of its ${tools.total} tools`
+  if (calls.failing) return use('unknown', 'its calls fail', `You may call ${what}, but its latest calls have failed.`)
   const yes = tools === undefined ? 'yes' : `${tools.allowed} of ${tools.total} tools`
   if (!needsOwnAccount(calls)) return use('yes', yes, `You can use ${what}.`)
   const own = calls.login === 'key' ? 'key' : 'account'

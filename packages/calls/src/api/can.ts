@@ -75,10 +75,12 @@ const concealedJson = (callability: Callability, caller: Principal, given: strin
   }
 }
 
+const FAILING = 'the latest calls have failed at each instance that would get it'
+
 const canJson = (callability: Callability, caller: Principal, target: Target): CanJson => {
   const { registry } = callability
   const { isAllowed, rule, guards, instances, ...words } = explain(registry, caller, target)
-  const fault = callability.faultAmong(instances)
+  const obstacle = callability.areFailing(instances) ? FAILING : callability.faultAmong(instances)?.obstacle.cause
   return {
     allowed: isAllowed,
     caller: caller.subject,
@@ -86,6 +88,6 @@ const canJson = (callability: Callability, caller: Principal, target: Target): C
     ...words,
     ...(rule && rule.kind !== 'limit' && { rule: ruleJson(rule) }),
     guards: guards.map(identityOf),
-    ...(fault && { obstacle: fault.obstacle.cause }),
+    ...(obstacle && { obstacle }),
   }
 }

@@ -184,7 +184,8 @@ const canCall = async (target) => {
     [target],
   )
   const { allowed, obstacle, reason } = JSON.parse(stdout || assert.fail(stderr))
-  return { passes: allowed && obstacle === undefined, why: obstacle ?? reason }
+  const fails = /^the latest calls have failed/.test(obstacle)
+  return { passes: allowed && (obstacle === undefined || fails), fails, why: obstacle ?? reason }
 }
 
 /** Returns what the surfaces say about one service, and what they must say. */
@@ -210,7 +211,9 @@ const compare = async ({ name, state, again, call }) => {
   const passed = await Array.fromAsync(tools, (tool) => call(support, tool))
   const count = passed.filter(Boolean).length
   const passesForAny = count > 0 || (await Array.fromAsync(tools, (tool) => call(member, tool))).includes(true)
-  const yes = `You can use ${count === tools.length ? 'it' : `${count} of its ${tools.length} tools`}.`
+  const what = count === tools.length ? 'it' : `${count} of its ${tools.length} tools`
+  const fails = count > 0 && state === 'failing'
+  const yes = fails ? `You may call ${what}, but its latest calls have failed.` : `You can use ${what}.`
   // A service that takes no calls may also refuse this caller, and then has two true reasons.
   const whyNot = passesForAny ? can.why : wayOf(row)?.cause
   const agrees = (sentence) =>
@@ -218,7 +221,7 @@ const compare = async ({ name, state, again, call }) => {
   const isRouted = ['healthy', 'not_checked', 'suspect', 'failing'].includes(state)
   return [
     {
-      can: [can.passes, canEach],
+      can: [can.passes, can.fails, canEach],
       ...Object.fromEntries(Object.entries(sentences).map(([where, text]) => [where, agrees(text) || text])),
       ls:
         (isRouted ? listed.includes('not callable') !== passesForAny : !passesForAny && !/ {2}healthy/.test(listed)) ||
@@ -228,7 +231,14 @@ const compare = async ({ name, state, again, call }) => {
         count === tools.length || !passesForAny || doctor.detail.includes(sentences.info),
       ],
     },
-    { can: [count > 0, passed], dashboard: true, info: true, tools: true, ls: true, doctor: [passesForAny, true] },
+    {
+      can: [count > 0, fails, passed],
+      dashboard: true,
+      info: true,
+      tools: true,
+      ls: true,
+      doctor: [passesForAny, true],
+    },
   ]
 }
 

@@ -91,7 +91,7 @@ export const checkCalls = (
       : 'another instance takes the calls'
   const caveats = [service.calls?.warning ?? [], ruleCaveats(rules)].flat()
   const text = caveats.length === 0 ? passes : `${passes}, but ${caveats.join('; ')}`
-  const isLimited = way.allowed === false || way.tools !== undefined
+  const isLimited = way.allowed === false || way.failing === true || way.tools !== undefined
   return passed(isLimited && use !== undefined ? `${text}. ${use}` : text)
 }
 
