@@ -350,7 +350,7 @@ export class ServedInstance {
       api: () => observer.api,
       dialect: () => observer.dialect,
       onToolsChanged: () => observer.readSoon(),
-      identity: observer,
+      known: observer,
     })
     this.#current = { path, server }
     return server

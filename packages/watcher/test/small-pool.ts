@@ -19,7 +19,7 @@ export const smallPool = async (command = SMALL_SERVER, options = {}, members = 
       id: `zns:${'a'.repeat(32)}`,
       target: () => target,
       description: () => new Description(),
-      observer: () => ({ localServer, forgetServer: () => undefined }),
+      observer: () => ({ localServer, forgetServer: () => undefined, onGreeting: () => undefined }),
       logins: new ServerLogins({ target: () => target }),
       callHealth: new CallHealth(clock),
       isOffered: () => true,

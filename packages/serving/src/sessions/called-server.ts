@@ -64,7 +64,7 @@ export interface CalledServerInit extends Pick<FetcherOptions, 'transport'> {
   dialect(): McpDialect | undefined
   /** A server over Streamable HTTP may announce a change for all callers only in the session that has caused it. */
   onToolsChanged(): void
-  readonly identity: ServerIdentity
+  readonly known: ServerIdentity
 }
 
 /** Whose session it is, and what the server gets for them. */
@@ -123,11 +123,11 @@ export class CalledServer {
   /** Takes what a server over HTTP has said about itself at the start of a session. */
   onGreeting({ name }: JsonObject): void {
     const speaksMcp = this.agent === undefined && this.target.openapi === undefined
-    if (speaksMcp && typeof name === 'string') this.#init.identity.onGreeting(name)
+    if (speaksMcp && typeof name === 'string') this.#init.known.onGreeting(name)
   }
 
   get doubt(): ServerIdentity['doubt'] {
-    return this.#init.identity.doubt
+    return this.#init.known.doubt
   }
 
   /** For a client that greets the server itself. @throws Error */
