@@ -113,7 +113,7 @@ test('C4: store and backup replace a damaged file; without them the node stops',
 })
 
 const problemsOf = (node: RunningNode): readonly string[] =>
-  node.registry.cluster.view().reasons.filter((reason) => reason.startsWith('cannot reach'))
+  node.registry.cluster.view().reasons.filter((reason) => reason.includes('cannot reach'))
 
 test('G5: a removed member is no longer dialed, not even at the address of the invitation', async () => {
   const { home, away, founder, guest, invitation } = await pair()

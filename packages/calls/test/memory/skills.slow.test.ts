@@ -198,7 +198,7 @@ test('Q5b: no text that is planted in any place of an answer passes', async (t) 
         extensions,
       }),
     }),
-    'tools/list': () => ({ tools: [ledger.tools[0], toolOf('new', plant('tool'))] }),
+    'tools/list': () => ({ tools: [...ledger.tools, toolOf('new', plant('tool'))] }),
     'prompts/list': () => ({
       prompts: [all('prompt', { name: 'audit', arguments: [all('argument', { name: 'year' })] })],
     }),

@@ -56,11 +56,11 @@ const alerted = async (type, ...names) => {
   return alertsOn(...names)
 }
 const typesOf = (events) => events.map(({ type }) => type)
-const adviceOn = async (name) => {
+const adviceOn = async (name, expectedState = 'healthy') => {
   const { state, calls } = await read(`/v1/services/payments/${name}`)
   const doctor = await command(`doctor payments/${name} --json`)
   const { result, cause, remedy } = JSON.parse(doctor.stdout).rungs.find(({ rung }) => rung === 'calls') ?? {}
-  assert.deepEqual([state, doctor.code, result, remedy], ['healthy', 1, 'fail', calls?.remedy])
+  assert.deepEqual([state, doctor.code, result, remedy], [expectedState, 1, 'fail', calls?.remedy])
   assert.ok(cause.includes(calls.cause))
   const { reason } = await ask('describe_tool', { id: `payments/${name}:about` }).catch(() => ({ reason: calls.cause }))
   assert.ok(reason.includes(calls.cause))
@@ -111,13 +111,20 @@ describe('services that fail beside each other', { concurrency: true }, () => {
     server.refusal = [401]
     for (const name of ['tickets', 'checked']) {
       await allSay(name, false)
-      assert.match(await adviceOn(name), /^login_refused: .*headers/)
-      assert.deepEqual(typesOf(await alerted('calls.down', name)), ['calls.down'])
+      assert.match(await adviceOn(name, 'down'), /^login_refused: .*headers/)
+      await alerted('entity.down', name)
+      assert.deepEqual(typesOf(await alerted('service.down', name)).sort(), ['entity.down', 'service.down'])
     }
     server.refusal = undefined
     for (const name of ['tickets', 'checked']) {
       await allSay(name, true)
-      assert.deepEqual(typesOf(await alerted('calls.up', name)), ['calls.down', 'calls.up'])
+      await alerted('entity.up', name)
+      assert.deepEqual(
+        typesOf(await alerted('service.up', name))
+          .slice(2)
+          .sort(),
+        ['entity.up', 'service.up'],
+      )
     }
   })
 
@@ -129,7 +136,7 @@ describe('services that fail beside each other', { concurrency: true }, () => {
     await eventually('a call', async () => /^\d+$/.test(await model.text('mute:about')))
     server.refusal = [502]
     await allSay('mute', false)
-    assert.match(await adviceOn('mute'), /^no_answer: /)
+    assert.match(await adviceOn('mute', 'down'), /^no_answer: /)
     server.refusal = undefined
     await allSay('mute', true)
   })
@@ -189,7 +196,7 @@ test('R13: a restart of a watcher and of each node sends no alert about calls', 
   }
   // Its alert waits as long as any about the restarts would.
   failing.refusal = [401]
-  await alerted('calls.down', 'marker')
+  await alerted('service.down', 'marker')
   assert.deepEqual(alertsOn('steady'), [])
 })
 
