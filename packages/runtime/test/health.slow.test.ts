@@ -324,3 +324,16 @@ test('S4c: one failed sync does not make a node ready that is behind a connected
     await untilReady(cluster, restored)
     assert.equal(restored.state.entities.size, 1)
   }))
+
+test('S6: a node that has stopped as planned is missing at once, and no port is blamed', () =>
+  withCluster(3, async (cluster) => {
+    const [first, , stopped] = cluster.nodes
+    stopped.runtime.drain()
+    await cluster.pass(1_000)
+    await stopped.stop()
+    await cluster.pass(1_100)
+    assert.deepEqual(
+      first.registry.cluster.problems().map(({ kind }) => kind),
+      ['member_missing'],
+    )
+  }))

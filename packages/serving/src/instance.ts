@@ -157,7 +157,7 @@ export class ServedInstance {
     const [current, drained, readAgain] = [this.#current, allReleased(sessions), (): void => observer.readAgain()]
     this.#current = undefined
     observer.forgetServer()
-    if (observer.localServer) this.#entry.callHealth.reset()
+    this.#entry.callHealth.reset()
     void drained.then(() => current?.server.stop())
     // A server that waits for a key is not started for a reading.
     const mayStart = this.#entry.logins.kind === undefined || this.#entry.logins.reader() !== undefined

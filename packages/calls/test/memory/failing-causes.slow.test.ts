@@ -84,6 +84,15 @@ test('H9: a restart that the check notices ends the state', async (t) => {
   await shows('healthy', 0)
 })
 
+test('H9: service restart ends the state of a server over HTTP', async (t) => {
+  const { name, replicas, callerOf, shows } = await startLedger(t, firm, STATELESS, 1)
+  replicas[0].way = 'internal'
+  await repeat(5, callerOf(tokens[0]))
+  await shows('down', 1)
+  await firm.cluster.command(`service restart payments/${name}`, { ROLLCALL_TOKEN: firm.payments })
+  await shows('healthy', 0)
+})
+
 test('H9: a server that takes no connection is failing after one call, although the check of another address passes', async (t) => {
   const { replicas, callerOf, shows } = await startLedger(t, firm, STATELESS, 1, { check: `${b.url}/ready` })
   replicas[0].close()

@@ -7,15 +7,18 @@ import { type Finding, failed, passed } from './checks.ts'
 /** Warnings under which a node can show an agent as inactive that sends its heartbeats correctly. */
 export const LIVENESS_WARNINGS: readonly string[] = ['settings_differ', 'clock_differs', 'duplicate_node']
 
-const REPAIR = 'Repair the cluster first: rollcall node status shows its state. The agent may be working correctly.'
+const REPAIR = 'Repair the cluster first: rollcall status shows its state. The agent may be working correctly.'
 
 export const checkCluster = (cluster: ClusterStatus): Finding => {
   const { healthy, nodes } = cluster
   const problems = problemsIn(cluster)
   const cause = problems.map(({ text }) => text).join('; ')
-  const remedies = [...new Set(problems.flatMap(({ remedy }) => remedy ?? []))].join('; ')
-  if (!healthy) return failed(cause, remedies ? `${REPAIR} What to do: ${remedies}.` : REPAIR, EXIT.failed)
-  if (problems.length > 0) return { result: 'warning', cause, remedy: remedies || 'See `rollcall status`.' }
+  // The weightiest comes first: a restart, for example, is harmful while the settings file is broken.
+  const remedies = [...new Set(problems.flatMap(({ remedy }) => remedy ?? []))]
+  const steps = remedies.map((text, at) => (remedies.length > 1 ? `(${at + 1}) ${text}` : text))
+  const remedy = steps.length === 0 ? 'See `rollcall status`.' : `What to do: ${steps.join('; ')}.`
+  if (!healthy) return failed(cause, remedy, EXIT.failed)
+  if (problems.length > 0) return { result: 'warning', cause, remedy }
   return passed(nodes.length === 1 ? 'one node' : `all ${nodes.length} nodes agree`)
 }
 

@@ -118,7 +118,8 @@ export class Doctor {
   }
 
   async #clock(): Promise<Finding> {
-    return this.#explained(await checkClock(this.#target.registry, this.#date, this.#nowMs), ['clock_differs'])
+    const client = this.#context.clientOf([this.#target.registry])
+    return this.#explained(await checkClock(client, this.#date), ['clock_differs'])
   }
 
   async #upgrade(): Promise<Finding> {

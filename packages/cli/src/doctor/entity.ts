@@ -21,7 +21,7 @@ export const ofError = (error: RollcallError): Finding =>
   failed(`${error.code}: ${error.message}`, remedyOf(error.code), exitOf(error.code))
 
 const FAILING_REMEDY =
-  'Read the log of its server; rollcall audit log --calls has the failed calls. It gets its callers back when a call succeeds, or when the server restarts.'
+  'Read the log of its server; rollcall audit log --calls has the failed calls. It gets its callers back when a call succeeds, or after rollcall service restart.'
 
 export const checkStatus = (entity: Entity, rejection: Rejection | undefined): Finding => {
   const lastHeartbeat = entity.last_heartbeat

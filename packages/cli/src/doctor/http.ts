@@ -1,5 +1,5 @@
 /** Checks that a registry answers over HTTP, is ready, and has the same clock as this machine. */
-import { proxiedFetch } from '@rollcall/client'
+import { proxiedFetch, type RollcallClient } from '@rollcall/client'
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
 import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed, skipped } from './checks.ts'
@@ -44,15 +44,11 @@ export const checkHealth = async (registry: string, nowMs: () => number): Promis
   return { finding: failed(`the node is up but not ready: ${cause}`, remedy, EXIT.unreachable), date }
 }
 
-export const checkClock = async (
-  registry: string,
-  date: DateHeader | undefined,
-  nowMs: () => number,
-): Promise<Finding> => {
+export const checkClock = async (client: RollcallClient, date: DateHeader | undefined): Promise<Finding> => {
   if (date === undefined || date.text === null) return skipped('no Date header in the responses')
   const theirsMs = Date.parse(date.text)
   if (Number.isNaN(theirsMs)) return skipped(`invalid Date header: ${date.text}`)
-  const { seconds, source } = await allowedSkew(registry, nowMs)
+  const { seconds, source } = await allowedSkew(client)
   // The header has whole seconds, so the actual time is on average half a second later.
   const offsetMs = date.askedMs - (theirsMs + 500)
   const uncertaintyMs = 500 + date.roundTripMs / 2
@@ -63,12 +59,9 @@ export const checkClock = async (
   return failed(`${difference} (limit ${seconds} s${source})`, remedy, EXIT.rejected)
 }
 
-const allowedSkew = async (
-  registry: string,
-  nowMs: () => number,
-): Promise<{ readonly seconds: number; readonly source: string }> => {
-  const info = await ask(`${registry}/v1/info`, nowMs)
-  const heartbeat = 'problem' in info ? undefined : parseJsonObject(info.text)?.heartbeat
+const allowedSkew = async (client: RollcallClient): Promise<{ readonly seconds: number; readonly source: string }> => {
+  const [info] = await Promise.allSettled([client.read('/v1/info')])
+  const heartbeat = 'value' in info ? info.value.heartbeat : undefined
   const seconds = isJsonObject(heartbeat) ? heartbeat.max_clock_skew_seconds : undefined
   return typeof seconds === 'number' ? { seconds, source: '' } : { seconds: SKEW_SECONDS, source: ' by default' }
 }

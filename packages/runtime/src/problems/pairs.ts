@@ -21,6 +21,7 @@ export const unconnectedMembers = ({
   const connected = new Set(mesh.connectedPeers())
   return [...state.members.all()]
     .filter((member) => member.status?.mode === 'full' && state.members.state(member, clock.monotonicMs()) === 'alive')
+    .filter(({ isLeaving }) => isLeaving !== true)
     .map(({ id }) => id)
     .filter((id) => !connected.has(id) && !isRefused(state, id))
 }

@@ -35,8 +35,11 @@ export const AND: Intl.ListFormat = new Intl.ListFormat('en-GB')
 export const sightOf = ({ state, settings, mesh, clock }: SightInit, searchModel: SearchModel | undefined): Sight => {
   const { members, self } = state
   const now = { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() }
-  const alive = [...members.all()].filter((member) => members.state(member, now.monotonicMs) === 'alive')
   const connected = new Set(mesh.connectedPeers())
+  // A node that has announced its stop is gone with its connection, although its last status is fresh.
+  const alive = [...members.all()].filter(
+    (member) => members.state(member, now.monotonicMs) === 'alive' && (!member.isLeaving || connected.has(member.id)),
+  )
   const nameOf = (id: NodeId): string => (id === self ? settings.name : nodeName(id, members.get(id)))
   return {
     state,

@@ -17,6 +17,8 @@ const METADATA = '/.well-known/oauth-protected-resource'
 const server = await startAgentServer('agent', {
   '/raw': ({ socket }, _, query) => socket.end(query.get('answer')),
   [METADATA]: (_, response) => response.end('of the agent'),
+  '/': (_, response) =>
+    response.end(JSON.stringify({ jsonrpc: '2.0', id: 1, error: { code: -32_001, message: 'no task' } })),
   '/card.json': ({ headers }, response) => {
     const built = `http://${headers['x-forwarded-host'] ?? headers.host}${headers['x-forwarded-prefix'] ?? ''}/built`
     const additionalInterfaces = [{ url: `http://0.0.0.0:${server.port}/rest` }, { url: built }]
