@@ -63,8 +63,9 @@ export const parseTarget = (snapshot: Snapshot, given: string): Result<Target> =
   // A name that has rules means them, even if it now leads to another service.
   const isOwn = asWritten !== undefined && (asWritten.service === '' || snapshot.rules.of(asWritten).length > 0)
   const found = named.ok ? named.value.service : undefined
-  // A rule can come before its service, and then needs the name that a watcher will give it. A pattern is no such name.
-  const expected = asWritten && !name.includes('*') ? adaptedScope(asWritten) : asWritten
+  // A rule can come before its service, and then needs the name that a watcher will give it. A pattern is no such name,
+  // and a second slash is most likely meant as the colon before a tool.
+  const expected = asWritten && !/[*/]/.test(name) ? adaptedScope(asWritten) : asWritten
   const scope = isOwn ? asWritten : found === undefined ? expected : scopeOf(snapshot, found)
   if (scope === undefined && handle === undefined && !whole.ok) return whole
   if (scope === undefined || scope.team === '')

@@ -31,7 +31,7 @@ export const scopeNamed = (snapshot: Snapshot, title: string): RuleScope => {
   const name = title.slice(slash + 1)
   const scope = { team: foldHandle(title.slice(0, Math.max(slash, 0))), service: name === '*' ? '' : plainName(name) }
   // The caller refuses a pattern or a tool here, and must still see it.
-  return /[*:]/.test(name) ? scope : adaptedScope(scope)
+  return /[*:/]/.test(name) ? scope : adaptedScope(scope)
 }
 
 /** Reads `TEAM/NAME:TOOL`. Without a colon, the tool is empty. */
