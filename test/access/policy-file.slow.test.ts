@@ -234,7 +234,7 @@ test('an apply of 200 teams and 10,000 rules is completed after an interruption,
   const services = teams.flatMap((team) =>
     [0, 1, 2, 3, 4].map(
       (at) =>
-        `[services."${team}/s${at}".allow]\n${teams
+        `[services."${team}/svc${at}".allow]\n${teams
           .slice(at, at + 5)
           .map((one) => `${one} = ["get_*", "list"]\n`)
           .join('')}`,
@@ -254,8 +254,8 @@ test('an apply of 200 teams and 10,000 rules is completed after an interruption,
   const exported = await done('cluster export', { ...asAdmin, at: b })
   assert.deepEqual([exported.match(/^\[teams/gm).length, exported.match(/"get_\*"|"list"/g).length], [202, 10_000])
   assert.match(exported, /\\U000e0041ü/)
-  assert.match(await done('audit log --service team-7/s1', asAdmin), /applied rules to team-7\/s1 /)
+  assert.match(await done('audit log --service team-7/svc1', asAdmin), /applied rules to team-7\/svc1 /)
   const { code, stdout, stderr } = await apply(exported, '--check --prune')
   assert.deepEqual([code, stdout], [0, 'the cluster matches the file\n'])
-  assert.match(stderr, /no service has the name team-0\/s0 now/)
+  assert.match(stderr, /no service has the name team-0\/svc0 now/)
 })

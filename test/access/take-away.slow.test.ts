@@ -295,7 +295,10 @@ test('if the node dies during an apply, the error says that the file is applied 
   const at = await losingAnswers(t, () => (++changes === 1 ? 'pass' : first.kill()))
   const wanted = `${POLICY}[teams.late]\n[services."payments/ledger"]\ndisable = ["*"]\n`
   const { code, stderr } = await apply(wanted, '--yes', { at })
-  assert.match(stderr, /^rollcall: unreachable: changed rules, but did not finish: .* applied only in part. Repeat/m)
+  assert.match(
+    stderr,
+    /^rollcall: unreachable: changed rules, and may have applied the settings, .* applied only in part. Repeat/m,
+  )
   assert.equal(code, 5)
   const { stdout } = await apply(wanted, '--check', { at: others[0] })
   assert.deepEqual(stdout.match(/^\+ .*/gm), ['+ team late'])

@@ -6,7 +6,15 @@ import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { DeveloperClient, developerProof, nobleSigner, RollcallClient, Team } from '@rollcall/client'
 import { Tunnel } from '@rollcall/client/node'
-import { developerIdOf, entityIdOf, formatKey, serviceIdOf, teamSeed } from '@rollcall/protocol'
+import {
+  developerIdOf,
+  entityIdOf,
+  formatKey,
+  formatSignature,
+  serviceIdOf,
+  taskEndsBytes,
+  teamSeed,
+} from '@rollcall/protocol'
 import { freePort } from '../e2e/support/free-port.ts'
 import { until } from '../e2e/support/wait.ts'
 import { LocalCluster } from './local-cluster.ts'
@@ -55,17 +63,19 @@ const attemptsOf = ({ team, instance, agent }, options) => {
     () => write(as(agent), idOf(agent), {}),
     () => write(as(team.signer), idOf(instance), { by: 'developer' }),
   ]
-  const mute = (method) => async () => {
+  const send = async (method, path, body, more = {}) => {
     const headers = {
       'content-type': 'application/json',
       ...(options.token && { authorization: `Bearer ${options.token}` }),
     }
-    const response = await (options.fetch ?? fetch)(`${options.registries[0]}/v1/alerts/mutes/${serviceId}`, {
-      method,
-      headers,
-      body: '{"seconds":60}',
-    })
-    if (!response.ok) throw Object.assign(new Error(await response.text()), { http: response.status, isMute: true })
+    const init = { method, headers, body: JSON.stringify(body) }
+    const response = await (options.fetch ?? fetch)(options.registries[0] + path, init)
+    if (!response.ok) throw Object.assign(new Error(await response.text()), { http: response.status, ...more })
+  }
+  const mute = (method) => () => send(method, `/v1/alerts/mutes/${serviceId}`, { seconds: 60 }, { isMute: true })
+  const reportEnds = async () => {
+    const signature = formatSignature(await instance.sign(taskEndsBytes(idOf(instance), '[]')))
+    await send('POST', '/v1/tasks/ends', { instance: idOf(instance), ends: '[]', signature })
   }
   return {
     'POST /v1/entities': [
@@ -79,6 +89,7 @@ const attemptsOf = ({ team, instance, agent }, options) => {
     ],
     'PUT /v1/entities/:id': byBoth((client, id, by) => client.update(id, { entity_url: 'http://127.0.0.1:3' }, by)),
     'DELETE /v1/entities/:id': byBoth((client, id, by) => client.deregister(id, by)),
+    'POST /v1/tasks/ends': [reportEnds],
     'POST /v1/services': [signed('POST', '/v1/services', 'create_service', { ...service('other'), keys })],
     'PUT /v1/services/:id': [
       signed('PUT', `/v1/services/${serviceId}`, 'update_service', { ...service('checkout'), keys }),

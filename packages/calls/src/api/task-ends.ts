@@ -61,11 +61,11 @@ export const taskEndsRoute = (ends: LoggedEnds, verifier: Verifier): Route =>
       if (!found.ok || !signature || !(await verifier.verify(found.value.record.publicKey, signed, signature)))
         return fail('signature_invalid', 'the ends are not signed by the key of a registered instance')
       const { developerId: team, profile } = found.value.record
+      const denial = team && registry.cluster.teams.denial(team, request.principal)
+      if (denial) return denial
       const service = registry.catalog.of(id)
       if (!service || !team || !registry.cluster.teams.get(team) || profile.callable === undefined)
         return fail('forbidden', 'only a callable instance of a team has tasks')
-      const denial = registry.cluster.teams.denial(team, request.principal)
-      if (denial !== undefined) return denial
       const { list } = parseJsonObject(`{"list":${body.ends}}`) ?? {}
       if (!Array.isArray(list) || list.length > TASK_ENDS_MAX)
         return invalidField('ends', `a list of at most ${TASK_ENDS_MAX} ends`)
