@@ -40,7 +40,10 @@ const furnish = async (registries, token) => {
   const owner = new DeveloperClient({ registries, token, signer: team.signer })
   await owner.createService('checkout')
   const fields = { name: 'checkout', entity_url: 'http://127.0.0.1:1' }
-  await as(instance).register(fields, team.join('checkout', instance.publicKey))
+  await as(instance).register(
+    { ...fields, callable: { allow: ['callers'] } },
+    team.join('checkout', instance.publicKey),
+  )
   await as(agent).register(
     { ...fields, name: 'helper' },
     { developerProof: developerProof(team.signer, agent.publicKey, 0) },
@@ -66,7 +69,7 @@ const attemptsOf = ({ team, instance, agent }, options) => {
   const send = async (method, path, body, more = {}) => {
     const headers = {
       'content-type': 'application/json',
-      ...(options.token && { authorization: `Bearer ${options.token}` }),
+      ...(options.token && { authorization: `Bearer ${options.token.split('.')[0]}` }),
     }
     const init = { method, headers, body: JSON.stringify(body) }
     const response = await (options.fetch ?? fetch)(options.registries[0] + path, init)

@@ -6,19 +6,18 @@ import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
 import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
 import { browserMissing, faultsOf, headline, sharedBrowser } from './page.ts'
 
-const { cluster, b, payments, support, server, byHand, watch, listed } = await company([])
+const { cluster, b, mint, payments, support, server, byHand, watch, listed } = await company([])
 const newPage = sharedBrowser()
 
 test('a developer finds a tool, copies an entry, and sees why a service is not callable', {
   skip: browserMissing,
 }, async (t) => {
   const [ledger, tickets] = [await server(), await byHand()]
-  await watch([
-    { name: 'ledger', url: ledger.url, callable: ['echo', 'picture'] },
-    { name: 'tickets', url: tickets.url, callable: true, interval: '1s' },
-  ])
+  const token = await mint.payments()
+  await watch([{ name: 'ledger', url: ledger.url, callable: ['echo', 'picture'] }])
+  await watch([{ name: 'tickets', url: tickets.url, callable: true }], { token })
   await Promise.all([listed('ledger'), listed('tickets')])
-  tickets.refusal = [401]
+  await cluster.command(`token revoke --cluster ${token} --keep-instances`)
   await eventually('the refusal', async () => /not callable/.test((await cluster.command('ls')).stdout))
   const page = await newPage(t, { bypassCSP: true })
   await page.goto(`${b.url}/login`)
@@ -26,7 +25,7 @@ test('a developer finds a tool, copies an entry, and sees why a service is not c
   await page.keyboard.press('Enter')
   await headline(page, '1 of them is not callable')
   await page.getByRole('region', { name: 'Not callable' }).getByRole('link', { name: 'tickets' }).click()
-  await page.getByText(/because its server wants a login.*API key/).waitFor()
+  await page.getByText(/because .*no tunnel/).waitFor()
   assert.deepEqual(await faultsOf(page), [])
 
   await page.getByRole('link', { name: 'Tools', exact: true }).click()
@@ -76,7 +75,7 @@ test('the catalog says what a service is for and whether I can use it, and leads
   const held = []
   await page.route('**/v1/connections', (route) => held.push(route))
   await page.keyboard.press('Enter')
-  await row(/^books Keeps <b>the<\/b>⟨U\+200B⟩ books 👩\u200d💻\. 2 yes healthy 1 payments/).waitFor()
+  await row(/^books Keeps <b>the<\/b>⟨U\+200B⟩ books 👩\u200d💻\. 2 1 of 2 tools healthy 1 payments/).waitFor()
   await row(/^salaries .* 2 no access healthy/).waitFor()
   await row(/^keyed .* needs your key/).waitFor()
   await eventually('the request for the connections', () => held.length > 0)
@@ -90,7 +89,7 @@ test('the catalog says what a service is for and whether I can use it, and leads
   await row(/^books/)
     .getByRole('link')
     .click()
-  await page.getByText('You can use it.').waitFor()
+  await page.getByText('You can use 1 of its 2 tools.').waitFor()
   await page.getByText('You cannot call it: its owner does not offer this tool.').waitFor()
   await page.getByRole('listitem').getByText('get_balance()').waitFor()
   assert.match((await page.locator('main h2').allTextContents()).join(), /^Tools.*Try a tool.*Call it.*Instances/)
