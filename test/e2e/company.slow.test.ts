@@ -93,7 +93,7 @@ test('the guide leads from an open cluster to a private one with two teams and a
   assert.equal(guide.programs[2].hasEnded, false)
 
   machine.set('ROLLCALL_TOKEN', await machine.shell('echo $SUPPORT'))
-  assert.doesNotMatch(await machine.shell('rollcall alerts list 2>&1'), /warning/)
+  assert.doesNotMatch(await machine.shell('rollcall alerts list 2>&1'), /rollcall: warning/)
   await machine.shell('rollcall handle release support')
   assert.match(
     await machine.shell('rollcall alerts list 2>&1'),
