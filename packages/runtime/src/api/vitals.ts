@@ -3,6 +3,7 @@ import {
   type Clock,
   type EntityVitals,
   entityHealth,
+  isRefused,
   isWatcherPresent,
   type LivenessTimes,
   type MemberVitals,
@@ -79,7 +80,7 @@ export class VitalsService implements Vitals {
     if (member === undefined) return undefined
     const { name, heardMs, status, supported, isLeaving = false } = member
     const isServing = status?.ready === true && !orphans.unreachable.has(id)
-    const isOutdated = FEATURE_NAMES.some((feature) => supported?.includes(feature) === false)
+    const isOutdated = FEATURE_NAMES.some((one) => supported?.includes(one) === false) && !isRefused(this.#state, id)
     return { name, heardMs, run: status?.run, isLeaving, isEdge: status?.mode === 'edge', isServing, isOutdated }
   }
 

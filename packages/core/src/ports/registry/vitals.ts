@@ -66,6 +66,6 @@ export interface MemberVitals {
   readonly isEdge: boolean
   /** It is reachable and ready. */
   readonly isServing: boolean
-  /** It lacks a feature of this release. */
+  /** It lacks a feature of this release, and still takes part. */
   readonly isOutdated: boolean
 }
