@@ -46,7 +46,11 @@ test('R11a: only an instance of the called service ends a task, and only its fir
   const host = await newHost()
   const log = await CallLog.open(host)
   const nobody = () => undefined
-  const alone = { ...host, registry: { cluster: { nodeId: 'a' } }, peers: { connected: () => [] } }
+  const alone = {
+    ...host,
+    registry: { vitals: { members: () => [] }, cluster: { nodeId: 'a' } },
+    peers: { connected: () => [] },
+  }
   const ends = await LoggedEnds.open(alone, log, { count: nobody, printEnd: nobody })
   const line = log.begin({ ...CALL, tool: 'ask' })
   line.noteTask('key')
