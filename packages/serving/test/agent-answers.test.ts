@@ -461,3 +461,14 @@ test('a stream that hangs does not hide the end of its task', async (t) => {
   t.mock.method(performance, 'now', () => now() + 10_000)
   assert.deepEqual((await call({ task })).texts, ['Stored'])
 })
+
+test('an exception reaches the caller if an agent of A2A 0.3 tells it only to a request that waits', async (t) => {
+  const running = { kind: 'task', id: 'one', contextId: 'talk', status: { state: 'working' } }
+  const thrown = { error: { code: -32603, message: 'The ledger is locked' } }
+  const answer = ({ params }) => {
+    if (params.message === undefined) endWaits()
+    return params.message && params.configuration?.blocking !== false ? thrown : running
+  }
+  const { call, endWaits } = await scriptedAgent(t, answer, { version: '0.3', streaming: false })
+  await assert.rejects(call({ message: 'Go' }), ({ failure }) => /The ledger is locked/.test(failure.message))
+})

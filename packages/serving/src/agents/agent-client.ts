@@ -8,6 +8,7 @@ import { type Client, ClientFactory, JsonRpcTransportFactory, RestTransportFacto
 import type { JsonObject } from '@rollcall/protocol'
 import { type Fetcher, MESSAGE_BYTES_MAX, plainRequestOf, sendOnce, TooMuch } from '@rollcall/upstream'
 import type { AgentInterface } from '../types.ts'
+import type { Manner } from './agent.ts'
 import { AgentError, asFault, errorLike, valuesIn } from './answers.ts'
 import { textPart } from './parts.ts'
 import { type Task, type Update, updateIn } from './updates.ts'
@@ -40,12 +41,13 @@ export class AgentClient {
     this.#via = via
   }
 
-  /** Sends a message once. Without a stream, it asks the agent not to wait for the end of the task, which some agents still do. */
-  async *send(said: Said, asStream: boolean, signal: AbortSignal): AsyncGenerator<Update> {
+  /** Sends a message once. */
+  async *send(said: Said, manner: Manner, signal: AbortSignal): AsyncGenerator<Update> {
     const message = Message.fromJSON({ ...said, messageId: randomUUID(), role: 'ROLE_USER' })
     const params = { message, tenant: '', configuration: undefined, metadata: undefined }
+    const asStream = manner === 'stream'
     const ask: Ask = (client) => (asStream ? client.sendMessageStream(params).next() : client.sendMessage(params))
-    for await (const update of this.#updates(ask, signal)) {
+    for await (const update of this.#updates(ask, signal, manner)) {
       const isEcho =
         asStream && update.kind === 'message' && update.message.isOfUser && update.message.id === message.messageId
       if (!isEcho) yield update
@@ -97,8 +99,8 @@ export class AgentClient {
     throw new AgentError('its answer is no task')
   }
 
-  async *#updates(ask: Ask, signal: AbortSignal): AsyncGenerator<Update> {
-    const [url, init] = await this.#requestOf(ask)
+  async *#updates(ask: Ask, signal: AbortSignal, manner?: Manner): AsyncGenerator<Update> {
+    const [url, init] = await this.#requestOf(ask, manner)
     const response = await sendOnce(this.#fetcher, url, plainRequestOf({ ...init, signal })).catch((error: unknown) =>
       Promise.reject(asFault(error)),
     )
@@ -122,7 +124,7 @@ export class AgentClient {
   }
 
   /** Returns the request that the official client would send. */
-  #requestOf(ask: Ask): Promise<readonly [url: string, init: RequestInit]> {
+  #requestOf(ask: Ask, manner: Manner | undefined): Promise<readonly [url: string, init: RequestInit]> {
     // The client appends paths to the URL as a text, so the query must come later.
     const [url = '', query] = this.#fetcher.url.split(/\?(.*)/s)
     const withQuery = (to: string): string => (query ? `${to}${to.includes('?') ? '&' : '?'}${query}` : to)
@@ -134,7 +136,7 @@ export class AgentClient {
       const fetchImpl: typeof fetch = (to, init = {}) => new Promise(() => resolve([withQuery(String(to)), init]))
       const options = { fetchImpl, legacyCompat: { enabled: true } }
       const transports = [new JsonRpcTransportFactory(options), new RestTransportFactory(options)]
-      new ClientFactory({ transports, clientConfig: { polling: true } })
+      new ClientFactory({ transports, clientConfig: { polling: manner !== 'wait' } })
         .createFromAgentCard(card)
         .then(ask)
         .catch(reject)

@@ -39,6 +39,20 @@ export const agentOf = (card: JsonObject): Agent => {
   }
 }
 
+/**
+ * How an agent is asked to answer a message: with a stream, at once with a task whose state is then read, or only when its work has
+ * stopped. Some agents wait although they are asked not to.
+ */
+export type Manner = 'stream' | 'at_once' | 'wait'
+
+export const mannerFor = ({ streams, zyndKey, via }: Agent, isFirstOfTask: boolean): Manner => {
+  // Zynd's SDKs take an answer that comes as a stream for a second start of the task.
+  if (zyndKey !== undefined) return streams && isFirstOfTask ? 'stream' : 'at_once'
+  if (streams) return 'stream'
+  // Python's SDK for A2A 0.3 tells an agent's exception only to a request that waits, and shows the task as running for ever (decision 049).
+  return via?.version === '0.3' ? 'wait' : 'at_once'
+}
+
 /** Returns an extension without which the agent refuses each message. The watcher knows none, but its owner can name one in a header. */
 export const missingExtension = (
   { requiredExtensions }: Agent,

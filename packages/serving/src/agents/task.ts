@@ -30,6 +30,7 @@ import type { Made } from '../tasks/chunk-feed.ts'
 import type { FollowedTask } from '../tasks/task-ends.ts'
 import type { Opened, TaskName } from '../tasks/task-ids.ts'
 import type { Agent } from '../types.ts'
+import { mannerFor } from './agent.ts'
 import type { AgentClient } from './agent-client.ts'
 import { AgentError } from './answers.ts'
 import { answerTo } from './questions.ts'
@@ -319,10 +320,9 @@ export class AgentTask implements FollowedTask {
   }
 
   #send(parts: readonly JsonObject[], turn: Turn, wait: Wait, earlier = ''): Promise<Report | undefined> {
-    const { streams, zyndKey } = this.#init.agent
     const { taskId, contextId } = turn
-    // Zynd's SDKs take an answer that comes as a stream for a second start of the task.
-    const request = { ending: new AbortController(), isStream: streams && (taskId === '' || zyndKey === undefined) }
+    const manner = mannerFor(this.#init.agent, taskId === '')
+    const request = { ending: new AbortController(), isStream: manner === 'stream' }
     const { signal } = request.ending
     ;[this.#turn, this.#request, this.#progress, this.#hasOwnEnd, this.isOver] = [turn, request, '', false, false]
     ;[this.#answered, this.#shown] = [this.#shown, undefined]
@@ -331,7 +331,7 @@ export class AgentTask implements FollowedTask {
     for (const kept of [this.#memory.unseen, this.#memory.seen]) kept.delete(this)
     const said = { parts, taskId, contextId, referenceTaskIds: earlier === '' ? [] : [earlier] }
     const follow = async (): Promise<void> => {
-      for await (const update of (await this.#init.connect()).send(said, request.isStream, signal)) {
+      for await (const update of (await this.#init.connect()).send(said, manner, signal)) {
         if (turn.hasEarlier && update.kind === 'status') await this.#rereadEarlier(turn, update.status.state, signal)
         if (!signal.aborted) this.#take(update)
         if (signal.aborted) return
