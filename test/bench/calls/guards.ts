@@ -15,8 +15,9 @@ import { leanCaller } from './lean-client.ts'
 import { onStage } from './stage.ts'
 
 const SETTINGS = [...UNLIMITED, RELAY]
-const TURNS = 10
-const CALLS = 200
+/** The speed of a shared machine changes within a second, so a turn is much shorter than that. */
+const TURNS = 100
+const CALLS = 20
 /** A cluster can have 5,000, and the stage has made some. */
 const TOKENS = 4_990
 const ALLOWED = ['*', ...Array.from({ length: 97 }, (_, at) => `list_${at}_*`)].map((tools) => ({
@@ -115,9 +116,10 @@ const prepare = async ({ watch, program, command, desk, cluster, urls: [node], e
 /** Returns the time and the CPU time of a call in each round, for each caller. The first round only warms them up. */
 const inTurns = async (callers, rounds) => {
   const micros = Array.from({ length: rounds + 1 }, () => callers.map(() => ({ time: 0, 'CPU time': 0 })))
+  const inOrder = [...callers.entries()]
   for (const round of micros)
     for (let turn = 0; turn < TURNS; turn++)
-      for (const [at, { call, lap }] of callers.entries()) {
+      for (const [at, { call, lap }] of turn % 2 === 0 ? inOrder : inOrder.toReversed()) {
         const startedMs = performance.now()
         for (let done = 0; done < CALLS; done++) await call()
         round[at].time += (1_000 * (performance.now() - startedMs)) / (TURNS * CALLS)
