@@ -22,9 +22,9 @@ COPY --from=manifests /app ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
 # The command is the bundle of the npm package, which starts sooner. The demo's services need the workspaces.
-RUN npx tsc -b packages/cli && node scripts/pack/in-place.ts \
+RUN npx tsc -b packages/command/cli && node scripts/pack/in-place.ts \
   && npm prune --ignore-scripts --omit=dev --no-audit --no-fund \
-  && rm -rf deploy scripts packages/*/src packages/*/*.tsbuildinfo tsconfig.base.json packages/*/tsconfig.json \
+  && rm -rf deploy scripts packages/*/*/src packages/*/*/*.tsbuildinfo tsconfig.base.json packages/*/*/tsconfig.json \
   && find node_modules/sodium-native/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +
 # With --build-arg ONNX_RUNTIME=1, the image gets the runtime that `search.model` needs, which adds about 70 MB.
 ARG ONNX_RUNTIME

@@ -9,7 +9,7 @@
  * Plain JavaScript without dependencies, because nothing is installed yet. Standard output belongs to the script.
  */
 import { spawn } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
@@ -63,9 +63,9 @@ if (!existsSync(COMPILER) || changedMs('node_modules/.package-lock.json') < chan
 }
 
 // Without the tests, so that a type error in a test does not prevent the cluster from starting.
-const projects = readdirSync('packages').map((name) => `packages/${name}/tsconfig.json`)
+const projects = globSync('packages/*/*/tsconfig.json')
 const progress = setTimeout(() => console.error('building …'), 1_500)
-const code = await run(process.execPath, [COMPILER, '-b', ...projects.filter(existsSync)])
+const code = await run(process.execPath, [COMPILER, '-b', ...projects])
 clearTimeout(progress)
 if (code !== 0) fail('the build failed; see the compiler output above', code)
 

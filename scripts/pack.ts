@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path'
 import { stageLibrary } from './pack/library.ts'
 import { stageProgram } from './pack/program.ts'
 import { stageReadme } from './pack/readme.ts'
-import { repoRoot } from './repo.ts'
+import { folderOfPackage, repoRoot } from './repo.ts'
 
 const products = [
   { workspace: 'cli', stage: stageProgram },
@@ -26,7 +26,7 @@ for (const { workspace, stage } of products) {
   try {
     await stage(folder)
     copyFileSync(join(repoRoot, 'LICENSE'), join(folder, 'LICENSE'))
-    stageReadme(`packages/${workspace}`, folder)
+    stageReadme(folderOfPackage(workspace), folder)
     // On Windows, npm needs a shell, which would split a path with spaces.
     const env = { ...process.env, npm_config_pack_destination: destination }
     const name = execSync('npm pack --silent', { cwd: folder, encoding: 'utf8', env })

@@ -1,13 +1,17 @@
 /** Reads the files of the repository for consistency checks. */
 
-import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /** File of the repository. The path is relative to the root and uses `/` on every platform. */
 export type RepoFile = { path: string; text: string }
 
 export const repoRoot: string = resolve(dirname(fileURLToPath(import.meta.url)), '..')
+
+/** Returns the folder of a package, such as `packages/registry/core` for `core`. `root` may be the installed tree of any commit. */
+export const folderOfPackage = (name: string, root: string = repoRoot): string =>
+  relative(realpathSync(root), realpathSync(join(root, 'node_modules/@rollcall', name))).replaceAll(sep, '/')
 
 const generatedFolders = new Set(['node_modules', 'dist', 'coverage', '.git', '.data'])
 

@@ -2,7 +2,7 @@
 /** The command of the repository as a package: that of the checkout, or the bundle in an installation from a git URL. */
 import { existsSync } from 'node:fs'
 
-const command = ['../packages/cli/bin/rollcall.js', '../dist/package/bin/rollcall.js']
+const command = ['../packages/command/cli/bin/rollcall.js', '../dist/package/bin/rollcall.js']
   .map((path) => new URL(path, import.meta.url))
   .find(existsSync)
 

@@ -1,5 +1,5 @@
 /**
- * Checks that every rule of packages/protocol/SPEC.md is covered by a test.
+ * Checks that every rule of packages/base/protocol/SPEC.md is covered by a test.
  *
  * A rule is a list item or a heading that begins with its id: `- **L2** …`, `**L2** …` or `### L2 …`. A test cites a rule
  * by including the id in its title: `test('L2: an older beat is stale', …)`. This script fails if no test cites a rule, unless
@@ -11,14 +11,14 @@
 import { pathToFileURL } from 'node:url'
 import { type RepoFile, readRepo } from './repo.ts'
 
-const specPath = 'packages/protocol/SPEC.md'
+const specPath = 'packages/base/protocol/SPEC.md'
 
 export type Rule = { id: string; built: boolean }
 export type Citation = { id: string; path: string; line: number }
 
 /** Returns true for test files and for the compliance suites that the testkit provides to every adapter. */
 export function mayCite(path: string): boolean {
-  return /\.test\.ts$/.test(path) || /^packages\/testkit\/src\/.*\.ts$/.test(path)
+  return /\.test\.ts$/.test(path) || /^packages\/registry\/testkit\/src\/.*\.ts$/.test(path)
 }
 
 /** Reads the rules of a specification in order. The text of a rule extends to the next rule or heading. */

@@ -9,11 +9,11 @@
  */
 
 /** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
-const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/test\/nodes)\//
+const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/[^/]+\/test\/nodes)\//
 /** Folders whose tests run whole clusters in memory. They replace the timers and the network of their process. */
-const MEMORY_TESTS = /^packages\/[^/]+\/test\/memory\//
+const MEMORY_TESTS = /^packages\/[^/]+\/[^/]+\/test\/memory\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
-const PURE_TESTS = /^packages\/((access|core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
+const PURE_TESTS = /^packages\/[^/]+\/((access|core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
 
 /** Tests whose nodes must restart within a lease. No further file starts beside them. */
 const DELICATE_TESTS = /^test\/(releases\/rolling-upgrade|nemesis\/short-run|zynd\/long-lived)/
@@ -23,8 +23,8 @@ const LONG_TESTS = /^test\/(releases|nemesis|story|zynd)\/|\.install\./
 /** Tests that CI may skip, by file and by the reason that the test gives. Any other skipped test fails the run. */
 const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
   // CI need not run as root.
-  { path: 'packages/node/test/admin-tokens.test.ts', reason: /^only root can change owners$/ },
-  { path: 'packages/data/test/backup.test.ts', reason: /^only root can change owners$/ },
+  { path: 'packages/node/node/test/admin-tokens.test.ts', reason: /^only root can change owners$/ },
+  { path: 'packages/registry/data/test/backup.test.ts', reason: /^only root can change owners$/ },
   { path: 'test/clients/relay.slow.test.ts', reason: /^network namespaces are not available$/ },
   { path: 'test/e2e/no-room.slow.test.ts', reason: /^mount namespaces are not available$/ },
   { path: 'test/e2e/tutorial.slow.test.ts', reason: /^network namespaces are not available$/ },
@@ -35,7 +35,7 @@ const ALLOWED_SKIPS: readonly { path: string; reason: RegExp }[] = [
 
 /** Returns true for the files of `npm run test:all`. Container tests and benchmarks have separate commands. */
 export function isTestFile(path: string): boolean {
-  return /^(packages\/[^/]+\/)?test\/(?!compose\/|bench\/)(.+\/)?[^/]+\.test\.ts$/.test(path)
+  return /^(packages\/[^/]+\/[^/]+\/)?test\/(?!compose\/|bench\/)(.+\/)?[^/]+\.test\.ts$/.test(path)
 }
 
 /** Returns true for the files of `npm test`. */
@@ -67,7 +67,7 @@ export const isPure = (path: string): boolean => PURE_TESTS.test(path)
 
 /** Returns true for a file that may run more cases under `ROLLCALL_TEST_DEPTH`. */
 export const hasDepth = (path: string, text: string): boolean =>
-  path.startsWith('packages/simulator/') || text.includes("from 'fast-check'")
+  path.startsWith('packages/registry/simulator/') || text.includes("from 'fast-check'")
 
 export const mayBeSkipped = (path: string): boolean => ALLOWED_SKIPS.some((allowed) => allowed.path === path)
 

@@ -29,9 +29,9 @@ const changes = listRepo((path) => /^\.changeset\/.*\.md$/.test(path)).map((path
 )
 if (changes.length === 0) throw new Error('nothing to release: describe changes with `npx changeset`')
 
-const previous = String(readManifest('packages/cli').version)
+const previous = String(readManifest('packages/command/cli').version)
 run('npx', 'changeset', 'version')
-const version = String(readManifest('packages/cli').version)
+const version = String(readManifest('packages/command/cli').version)
 const heading = `## [${version}] - ${new Date().toISOString().slice(0, 10)}`
 const lines = changes.map((text) => `- ${text.replaceAll('\n', '\n  ')}\n`).join('')
 // The new lines go to the end of the section, because it starts with what an operator must know before the upgrade.
@@ -41,7 +41,7 @@ edit('CHANGELOG.md', (text) =>
     (_, written = '') => `${heading}\n\n${written}${lines}\n`,
   ),
 )
-edit('packages/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
+edit('packages/clients/client/src/version.ts', (text) => text.replace(/(?<=CLIENT_VERSION = ')[^']+/, version))
 edit('packages/python/pyproject.toml', (text) => text.replace(/(?<=^version = ")[^"]+/m, version))
 edit('deploy/helm/rollcall/Chart.yaml', (text) => text.replace(/(?<=^(?:version|appVersion): ).+/gm, version))
 edit('docs/deploy.md', (text) => text.replaceAll(previous, version))

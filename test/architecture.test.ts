@@ -13,7 +13,7 @@ import { checkModules } from './tidy/modules.ts'
 const files = readRepo((path) => /^packages\/[^/]+\/|^[^/]+$/.test(path) && /\.(?:ts|tsx|js|mjs|json|md)$/.test(path))
 const textOf = (path: string): string => files.find((file) => file.path === path)?.text ?? ''
 // packages/python has no package.json and no part in the build.
-const folders = files.flatMap(({ path }) => /^packages\/([^/]+)\/package\.json$/.exec(path)?.[1] ?? [])
+const folders = files.flatMap(({ path }) => /^packages\/([^/]+\/[^/]+)\/package\.json$/.exec(path)?.[1] ?? [])
 const packages = folders.map((folder) => readPackage(folder, files))
 
 test('the table in ARCHITECTURE.md is what the packages declare, and every arrow points down', () => {
@@ -36,7 +36,7 @@ test('the check of modules fires on each way to do so, in every module', () => {
       ...files.filter(({ path }) => path.endsWith('/src/index.ts')),
       { path: `packages/${module}/src/a.ts`, text },
     ]).length
-  for (const module of ['alerts', 'calls', 'cards', 'discovery', 'links', 'login'])
+  for (const module of ['node/alerts', 'calls/calls', 'node/cards', 'node/discovery', 'node/links', 'node/login'])
     assert.equal(faultsOf(module, "import type { Route } from '@rollcall/gateway'"), 1, module)
   for (const bad of [
     "await import('../../gateway/src/index.ts')",
@@ -50,14 +50,14 @@ test('the check of modules fires on each way to do so, in every module', () => {
     'for (const { status } of entities) count(status)',
     'const isUp = ({ status }: EntityView): boolean => true',
   ])
-    assert.equal(faultsOf('discovery', bad), 1, bad)
+    assert.equal(faultsOf('node/discovery', bad), 1, bad)
   for (const good of ['response.status', 'const { status } = answer', "search({ status: 'any' })", '// entity.status'])
-    assert.equal(faultsOf('discovery', good), 0, good)
-  assert.equal(faultsOf('gateway', 'entity.status'), 0)
+    assert.equal(faultsOf('node/discovery', good), 0, good)
+  assert.equal(faultsOf('node/gateway', 'entity.status'), 0)
 })
 
 /** The codec, and the merge of concurrent changes. */
-const KNOWS_STORED_RULES = /^packages\/(?:protocol\/src\/rule(?:-codec)?\.ts|core\/src\/rules\/)/
+const KNOWS_STORED_RULES = /^packages\/[^/]+\/(?:protocol\/src\/rule(?:-codec)?\.ts|core\/src\/rules\/)/
 /** Only through these can a file get hold of a rule as it is stored. The registry's port has only typed ones. */
 const GETS_STORED_RULES =
   /\b(?:RuleKey|RuleDraft|StoredRule|SignedRule|RulePlan|decodeRule|setRule|endRule|new Rules)\b|\brules\.(?:merged|changes?|items|add)\b/
@@ -67,7 +67,7 @@ const RAW_FIELD =
 
 const readsRawFields = ({ path, text }) => {
   const code = text.replace(/\/\*.*?\*\/|\/\/[^\n]*/gs, '')
-  const isOnNode = /^packages\/(?!dashboard)[^/]+\/src\//.test(path)
+  const isOnNode = /^packages\/[^/]+\/(?!dashboard)[^/]+\/src\//.test(path)
   return isOnNode && !KNOWS_STORED_RULES.test(path) && GETS_STORED_RULES.test(code) && RAW_FIELD.test(code)
 }
 
@@ -83,7 +83,7 @@ test('only the codec and the merge use the fields in which a rule is stored', ()
     '({ kind, item }) => item',
     '{ ...key, values: [] }',
   ])
-    assert.ok(readsRawFields({ path: 'packages/calls/src/a.ts', text: `let rule: StoredRule; ${use}` }), use)
+    assert.ok(readsRawFields({ path: 'packages/calls/calls/src/a.ts', text: `let rule: StoredRule; ${use}` }), use)
 })
 
 test('the build at the root knows every package', () => {
@@ -105,15 +105,18 @@ test('the lockfile names every dependency, those of other machines included', ()
 })
 
 test('the check of the lockfile fires on a dependency that differs and on one it lacks', () => {
-  const manifests = [{ path: 'packages/store/package.json', text: '{"dependencies":{"level":"1.0.0"}}' }]
+  const manifests = [{ path: 'packages/registry/store/package.json', text: '{"dependencies":{"level":"1.0.0"}}' }]
   const faultsOf = (packages: object): string => checkLockfile(JSON.stringify({ packages }), manifests).join('; ')
-  assert.equal(faultsOf({ 'packages/store': { dependencies: { level: '1.0.0' } }, 'node_modules/level': {} }), '')
+  assert.equal(
+    faultsOf({ 'packages/registry/store': { dependencies: { level: '1.0.0' } }, 'node_modules/level': {} }),
+    '',
+  )
   assert.match(
-    faultsOf({ 'packages/store': { dependencies: { level: '2.0.0' } } }),
-    /differs from packages\/store\/package\.json/,
+    faultsOf({ 'packages/registry/store': { dependencies: { level: '2.0.0' } } }),
+    /differs from packages\/registry\/store\/package\.json/,
   )
   const level = { optionalDependencies: { 'level-darwin': '1.0.0' } }
-  const lock = { 'packages/store': { dependencies: { level: '1.0.0' } }, 'node_modules/level': level }
+  const lock = { 'packages/registry/store': { dependencies: { level: '1.0.0' } }, 'node_modules/level': level }
   assert.match(faultsOf(lock), /lacks level-darwin, which node_modules\/level needs/)
 })
 
@@ -163,7 +166,7 @@ test('the check of a package fires on each kind of difference', () => {
     faultsOf({ devDependencies: ['@rollcall/gateway'] }),
     /may use only testkit, identity, search, not gateway/,
   )
-  assert.match(faultsOf({ strays: ['packages/store/src/a.ts'] }), /by its path/)
+  assert.match(faultsOf({ strays: ['packages/registry/store/src/a.ts'] }), /by its path/)
 })
 
 test('imports are read in every form, and not from comments', () => {
@@ -178,11 +181,15 @@ test('imports are read in every form, and not from comments', () => {
     "import { f } from '#filters'",
   ]
   const text = '{"imports":{"#filters":{"types":"./src/f.d.ts","default":"bloom-filters"}}}'
-  const manifest = { path: 'packages/store/package.json', text }
-  const config = { path: 'packages/store/tsconfig.json', text: '{"references":[{"path":"../core"}]}' }
-  const read = readPackage('store', [manifest, config, { path: 'packages/store/src/a.ts', text: source.join('\n') }])
+  const manifest = { path: 'packages/registry/store/package.json', text }
+  const config = { path: 'packages/registry/store/tsconfig.json', text: '{"references":[{"path":"../core"}]}' }
+  const read = readPackage('registry/store', [
+    manifest,
+    config,
+    { path: 'packages/registry/store/src/a.ts', text: source.join('\n') },
+  ])
   assert.deepEqual(read.imports, ['@rollcall/core', 'bloom-filters', 'level', 'ws'])
-  assert.deepEqual(read.strays, ['packages/store/src/a.ts'])
+  assert.deepEqual(read.strays, ['packages/registry/store/src/a.ts'])
   assert.deepEqual(read.references, ['core'])
   assert.ok(read.used.has('pino-pretty'))
 })

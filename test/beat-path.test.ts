@@ -18,8 +18,8 @@ import {
   testClusterSigner,
   testMember,
 } from '@rollcall/testkit'
-import { startWithModules } from '../packages/gateway/test/support/with-modules.ts'
-import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
+import { startWithModules } from '../packages/node/gateway/test/support/with-modules.ts'
+import { SETTINGS } from '../packages/registry/runtime/test/support/cluster.ts'
 import { DIALECTS } from './e2e/support/dialects.ts'
 import { until } from './e2e/support/wait.ts'
 import { ZyndAgent } from './e2e/support/zynd-agent.ts'

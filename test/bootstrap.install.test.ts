@@ -39,13 +39,13 @@ function makeCheckout(): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'rollcall-bootstrap-')))
   folders.push(folder)
   mkdirSync(join(folder, 'scripts'))
-  mkdirSync(join(folder, 'packages', 'core'), { recursive: true })
+  mkdirSync(join(folder, 'packages/registry/core'), { recursive: true })
   mkdirSync(join(folder, 'fake'), { recursive: true })
   copyFileSync(join(repoRoot, 'scripts/bootstrap.mjs'), join(folder, 'scripts/bootstrap.mjs'))
   writeFileSync(join(folder, 'package.json'), '{"type":"module","engines":{"node":">=26"}}')
   writeFileSync(join(folder, 'package-lock.json'), '{}')
-  writeFileSync(join(folder, 'packages/core/package.json'), '{}')
-  writeFileSync(join(folder, 'packages/core/tsconfig.json'), '{}')
+  writeFileSync(join(folder, 'packages/registry/core/package.json'), '{}')
+  writeFileSync(join(folder, 'packages/registry/core/tsconfig.json'), '{}')
   writeFileSync(join(folder, 'fake/package.json'), '{"type":"module"}')
   writeFileSync(join(folder, 'fake/npm'), fakeNpm, { mode: 0o755 })
   writeFileSync(
@@ -92,12 +92,12 @@ test('a fresh checkout is installed and built; arguments and exit code of the sc
   const first = await start(folder, ['scripts/hello.mjs', '--nodes', '3']).ended
   assert.deepEqual({ code: first.code, out: first.out }, { code: 7, out: 'hello --nodes 3\n' })
   assert.match(first.err, /installing …/)
-  assert.deepEqual(takeCalls(folder), ['npm install', 'tsc -b packages/core/tsconfig.json'])
+  assert.deepEqual(takeCalls(folder), ['npm install', 'tsc -b packages/registry/core/tsconfig.json'])
 
   await start(folder, ['scripts/hello.mjs']).ended
   assert.deepEqual(
     takeCalls(folder),
-    ['tsc -b packages/core/tsconfig.json'],
+    ['tsc -b packages/registry/core/tsconfig.json'],
     'an unchanged lockfile is not installed again',
   )
 
@@ -105,7 +105,7 @@ test('a fresh checkout is installed and built; arguments and exit code of the sc
   await start(folder, ['scripts/hello.mjs']).ended
   assert.deepEqual(
     takeCalls(folder),
-    ['npm install', 'tsc -b packages/core/tsconfig.json'],
+    ['npm install', 'tsc -b packages/registry/core/tsconfig.json'],
     'a changed lockfile is installed',
   )
 })

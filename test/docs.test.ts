@@ -8,8 +8,14 @@ import { CLIENT_ERRORS } from '@rollcall/client'
 import { PROBLEM_KINDS } from '@rollcall/core'
 import { NODE_METRICS, PROCESS_METRICS } from '@rollcall/node'
 import { CLOSE_CODES, ERRORS } from '@rollcall/protocol'
-import type { Entity } from '../packages/dashboard/src/app/api.ts'
-import { decisionsOn, doctorCommand, removeNode, toolsOf, usesOf } from '../packages/dashboard/src/app/commands.ts'
+import type { Entity } from '../packages/clients/dashboard/src/app/api.ts'
+import {
+  decisionsOn,
+  doctorCommand,
+  removeNode,
+  toolsOf,
+  usesOf,
+} from '../packages/clients/dashboard/src/app/commands.ts'
 import { madePages } from '../scripts/docs/pages.ts'
 import { table } from '../scripts/docs/table.ts'
 import { listRepo, repoRoot } from '../scripts/repo.ts'

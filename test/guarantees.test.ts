@@ -8,7 +8,7 @@ import { listRepo, repoRoot } from '../scripts/repo.ts'
 import { isTestFile, mayBeSkipped, partOf } from '../scripts/test-files.ts'
 
 /** Runs seeds with all checkers. */
-const SIMULATION = 'packages/simulator/test/ordinary.slow.test.ts'
+const SIMULATION = 'packages/registry/simulator/test/ordinary.slow.test.ts'
 
 const read = (path) => readFileSync(join(repoRoot, path), 'utf8')
 const files = listRepo(isTestFile)

@@ -62,5 +62,5 @@ test('Toy servers in tests: the end-to-end tests start the command that ships, a
     [],
   )
   const starts = ends.find(({ path }) => path === 'test/e2e/support/node-process.ts')?.text ?? ''
-  assert.match(starts, /packages\/cli\/bin\/rollcall\.js/)
+  assert.match(starts, /packages\/command\/cli\/bin\/rollcall\.js/)
 })

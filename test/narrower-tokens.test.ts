@@ -19,7 +19,7 @@ import {
 } from '@rollcall/protocol'
 import { testClusterSigner, testMember } from '@rollcall/testkit'
 import * as fc from 'fast-check'
-import { clusterTokens } from '../packages/node/src/cluster-tokens.ts'
+import { clusterTokens } from '../packages/node/node/src/cluster-tokens.ts'
 
 const TEAMS = { payments: `zns:dev:${'a'.repeat(32)}`, support: `zns:dev:${'b'.repeat(32)}` }
 const TOOLS = ['get_invoice', 'get_user', 'refund']

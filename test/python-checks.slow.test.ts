@@ -13,7 +13,7 @@ const ruff = await pypiProgram('checks', 'ruff')
 const mypy = await pypiProgram('checks', 'mypy')
 const skip = ('missing' in ruff && ruff.missing) || ('missing' in mypy && mypy.missing)
 
-const isSource = (path: string): boolean => /^(?:packages\/[^/]+\/src|scripts)\//.test(path)
+const isSource = (path: string): boolean => /^(?:packages\/python\/src|scripts)\//.test(path)
 
 /** Returns the output of the checks that fail in this folder. */
 function problemsIn(root: string): string {

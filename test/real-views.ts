@@ -24,10 +24,10 @@ import {
   testClusterSigner,
   testMember,
 } from '@rollcall/testkit'
-import { readersOf } from '../packages/discovery/test/harness.ts'
-import { LinesLog } from '../packages/gateway/test/support/harness.ts'
-import { dnsPortIn, startWithModules } from '../packages/gateway/test/support/with-modules.ts'
-import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
+import { readersOf } from '../packages/node/discovery/test/harness.ts'
+import { LinesLog } from '../packages/node/gateway/test/support/harness.ts'
+import { dnsPortIn, startWithModules } from '../packages/node/gateway/test/support/with-modules.ts'
+import { SETTINGS } from '../packages/registry/runtime/test/support/cluster.ts'
 import { NativeSession, nativeOperation, nativeProfile } from './e2e/support/native-agent.ts'
 import { call, ZyndAgent } from './e2e/support/zynd-agent.ts'
 

@@ -11,7 +11,10 @@ const namesIn = (path: string, block: RegExp, name: RegExp): string[] => {
 
 test('both clients know every field of a record', () => {
   const fields = PROFILE_FIELDS.toSorted()
-  assert.deepEqual(namesIn('client/src/answers.ts', /interface EntityFields \{[^}]+/, /readonly (\w+)\?/g), fields)
+  assert.deepEqual(
+    namesIn('clients/client/src/answers.ts', /interface EntityFields \{[^}]+/, /readonly (\w+)\?/g),
+    fields,
+  )
   const python = namesIn('python/src/rollcall/client.py', /FIELDS = frozenset\([^)]+/, /"(\w+)"/g)
   assert.deepEqual([...python, 'name'].sort(), fields)
 })

@@ -104,7 +104,7 @@ test('a file that hangs fails after its timeout', async () => {
 })
 
 test('a run succeeds only with tests, without failed checks and without skipped tests that are not listed', () => {
-  const path = 'packages/data/test/backup.test.ts'
+  const path = 'packages/registry/data/test/backup.test.ts'
   const skipping = (reason: string): FileResult[] => [
     {
       path,
@@ -130,9 +130,13 @@ test('a run succeeds only with tests, without failed checks and without skipped 
 })
 
 test('the name of a file says its tier, and the full suite starts with real processes', () => {
-  const quick = ['packages/utils/test/a.test.ts', 'packages/core/test/deep/a.test.ts', 'test/e2e/main-job.test.ts']
-  const slow = ['packages/simulator/test/pinned.faults.test.ts', 'test/deploy/a.slow.test.ts']
-  const others = ['test/compose/a.test.ts', 'test/bench/a.test.ts', 'packages/core/src/a.test.ts', 'test/a.ts']
+  const quick = [
+    'packages/base/utils/test/a.test.ts',
+    'packages/registry/core/test/deep/a.test.ts',
+    'test/e2e/main-job.test.ts',
+  ]
+  const slow = ['packages/registry/simulator/test/pinned.faults.test.ts', 'test/deploy/a.slow.test.ts']
+  const others = ['test/compose/a.test.ts', 'test/bench/a.test.ts', 'packages/registry/core/src/a.test.ts', 'test/a.ts']
   const all = [...quick, ...slow]
   assert.deepEqual([...all, ...others].filter(isTestFile), all)
   assert.deepEqual(all.filter(isQuick), quick)

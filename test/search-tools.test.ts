@@ -14,10 +14,10 @@ import {
   testClusterSigner,
   testMember,
 } from '@rollcall/testkit'
-import { atDesk } from '../packages/cli/test/command.ts'
-import { LinesLog } from '../packages/gateway/test/support/harness.ts'
-import { startWithModules } from '../packages/gateway/test/support/with-modules.ts'
-import { SETTINGS } from '../packages/runtime/test/support/cluster.ts'
+import { atDesk } from '../packages/command/cli/test/command.ts'
+import { LinesLog } from '../packages/node/gateway/test/support/harness.ts'
+import { startWithModules } from '../packages/node/gateway/test/support/with-modules.ts'
+import { SETTINGS } from '../packages/registry/runtime/test/support/cluster.ts'
 import { until } from './e2e/support/wait.ts'
 
 const signerOf = (seed: number) => nativeSigner(new Uint8Array(32).fill(seed))

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { JsonObject } from '@rollcall/protocol'
-import { atDesk } from '../packages/cli/test/command.ts'
+import { atDesk } from '../packages/command/cli/test/command.ts'
 import { until } from './e2e/support/wait.ts'
 import { call } from './e2e/support/zynd-agent.ts'
 import { startRealViews as start } from './real-views.ts'

@@ -7,17 +7,17 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { build } from 'esbuild'
-import { isRunning } from '../packages/calls/test/nodes/support/servers.ts'
-import { shellQuote, withVariables } from '../packages/cli/src/output/shell-quote.ts'
-import { loadSeedFile } from '../packages/data/src/seed-file.ts'
-import { writeUserFile } from '../packages/identity/src/user-file.ts'
-import { writeSecretFile } from '../packages/identity/src/whole-file.ts'
-import { fromEnvironment } from '../packages/node/src/config/sources.ts'
-import { copyStore, fillView } from '../packages/store-level/src/store-files.ts'
-import { environmentOf, outputOf, ProcessPipe } from '../packages/upstream/src/index.ts'
-import { guardContainer } from '../packages/upstream/src/process/container.ts'
-import { Child } from '../packages/watcher/src/process/child.ts'
-import { engineAddress } from '../packages/watcher/src/sources/docker/address.ts'
+import { writeUserFile } from '../packages/base/identity/src/user-file.ts'
+import { writeSecretFile } from '../packages/base/identity/src/whole-file.ts'
+import { isRunning } from '../packages/calls/calls/test/nodes/support/servers.ts'
+import { environmentOf, outputOf, ProcessPipe } from '../packages/calls/upstream/src/index.ts'
+import { guardContainer } from '../packages/calls/upstream/src/process/container.ts'
+import { Child } from '../packages/calls/watcher/src/process/child.ts'
+import { engineAddress } from '../packages/calls/watcher/src/sources/docker/address.ts'
+import { shellQuote, withVariables } from '../packages/command/cli/src/output/shell-quote.ts'
+import { fromEnvironment } from '../packages/node/node/src/config/sources.ts'
+import { loadSeedFile } from '../packages/registry/data/src/seed-file.ts'
+import { copyStore, fillView } from '../packages/registry/store-level/src/store-files.ts'
 import { replaceModule } from '../scripts/pack/replace-module.ts'
 import { repoRoot } from '../scripts/repo.ts'
 import { until } from './e2e/support/wait.ts'
@@ -70,7 +70,7 @@ test('without /proc, what a script has started ends with its session', async (t)
 test('without /proc, the servers of a killed watcher are found with ps', async (t) => {
   const at = pretend(t, 'darwin')
   // The shell of the reaper sees the end of its input, as if this process had been killed.
-  const script = `import { reapLater } from ${JSON.stringify(new URL('../packages/upstream/src/process/reaper.ts', import.meta.url))}
+  const script = `import { reapLater } from ${JSON.stringify(new URL('../packages/calls/upstream/src/process/reaper.ts', import.meta.url))}
     Object.defineProperty(process, 'platform', { value: 'darwin' })
     reapLater(process.argv[1])
     process.exit()`

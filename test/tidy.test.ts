@@ -60,7 +60,7 @@ describe('documents', () => {
     { path: 'docs/a.md', text },
     { path: 'README.md', text: '# Two commands\n' },
     { path: 'package.json', text: '{"scripts":{"cluster":"x"}}' },
-    { path: 'packages/node/src/config/settings.ts', text: "[{ key: 'mesh.listen' }]" },
+    { path: 'packages/node/node/src/config/settings.ts', text: "[{ key: 'mesh.listen' }]" },
   ]
   const findIn = (check: typeof deadLinks, text: string): number => check(at(text), gatherFacts(at(text))).length
 
@@ -100,7 +100,7 @@ describe('documents', () => {
     assert.equal(findIn(deadLinks, '[a](../missing.md) [b](../README.md#three) [c](../../d.md)'), 3)
   })
   test('the check of paths fires on a missing one', () => {
-    assert.equal(findIn(deadPaths, '`docs/a.md` and `docs/`, `packages/*/test`'), 0)
+    assert.equal(findIn(deadPaths, '`docs/a.md` and `docs/`, `packages/*/*/test`'), 0)
     assert.equal(findIn(deadPaths, '`docs/b.md`'), 1)
   })
   test('the check of npm scripts fires on a missing one', () => {

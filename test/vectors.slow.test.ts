@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { repoRoot } from '../scripts/repo.ts'
 
-const VECTORS = join(repoRoot, 'packages/protocol/vectors')
+const VECTORS = join(repoRoot, 'packages/base/protocol/vectors')
 const CHECK = join(repoRoot, 'test/vectors/check.py')
 const MISSING = 'python3 is not installed, so the vectors were not checked by a second implementation'
 

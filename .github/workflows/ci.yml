@@ -61,7 +61,7 @@ jobs:
         run: npm test
       # Many other quick tests start shell scripts, send signals or compare file modes.
       - if: runner.os == 'Windows'
-        run: npm run lint && npm test '--' packages/protocol/ packages/utils/ packages/http/ packages/upstream/
+        run: npm run lint && npm test '--' packages/base/protocol/ packages/base/utils/ packages/node/http/ packages/calls/upstream/
 
   # Network namespaces need root, so `.ci/run --faults` below skips this run.
   faults:

@@ -15,7 +15,7 @@ const compile = (source: string, pages: number, options: readonly string[]): str
   try {
     execFileSync(process.execPath, [
       join(repoRoot, 'node_modules/assemblyscript/bin/asc.js'),
-      join(repoRoot, 'packages', source),
+      join(repoRoot, source),
       ...['-O3', '--enable', 'simd', '--runtime', 'stub', '--noAssert', '--outFile', outFile],
       ...['--initialMemory', String(pages), '--memoryBase', String(pages * 65_536), ...options],
     ])
@@ -33,11 +33,14 @@ const constant = (name: string, code: string): string => {
 const HEAD = '/** Generated from the files in `kernel/`. */'
 
 export const renderEncoderKernel = (): string =>
-  [HEAD, constant('PRODUCTS_CODE', compile('encoder/kernel/products.ts', 1, []))].join('\n')
+  [HEAD, constant('PRODUCTS_CODE', compile('packages/node/encoder/kernel/products.ts', 1, []))].join('\n')
 
 export const renderKernel = (): string =>
   [
     HEAD,
-    constant('SHARD_CODE', compile('search/kernel/shard.ts', SHARD_PAGES, ['--maximumMemory', String(SHARD_PAGES)])),
-    constant('PIECES_CODE', compile('search/kernel/pieces.ts', 1, [])),
+    constant(
+      'SHARD_CODE',
+      compile('packages/registry/search/kernel/shard.ts', SHARD_PAGES, ['--maximumMemory', String(SHARD_PAGES)]),
+    ),
+    constant('PIECES_CODE', compile('packages/registry/search/kernel/pieces.ts', 1, [])),
   ].join('\n')

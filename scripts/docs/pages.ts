@@ -22,6 +22,6 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
   'docs/watcher-file.md': renderWatcherFile,
-  'packages/search/src/storage/kernel-code.ts': renderKernel,
-  'packages/encoder/src/process/kernel-code.ts': renderEncoderKernel,
+  'packages/registry/search/src/storage/kernel-code.ts': renderKernel,
+  'packages/node/encoder/src/process/kernel-code.ts': renderEncoderKernel,
 }

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
-import { repoRoot } from '../repo.ts'
+import { folderOfPackage, repoRoot } from '../repo.ts'
 import { publishedManifest, rangesOf, readManifest } from './manifest.ts'
 
 type Entries = Readonly<Record<string, { readonly types: string; readonly default: string }>>
@@ -12,7 +12,7 @@ type Entries = Readonly<Record<string, { readonly types: string; readonly defaul
 const SCOPE = '@rollcall/'
 const SPECIFIER = /(?<=\bfrom |\bimport\(|^import )'([^']+)'/gm
 
-const entriesOf = (workspace: string): Entries => readManifest(`packages/${workspace}`).exports as Entries
+const entriesOf = (workspace: string): Entries => readManifest(folderOfPackage(workspace)).exports as Entries
 
 /** `./dist/node.js` of the workspace `client` → `client/node.js` */
 const placeOf = (workspace: string, built: string): string => posix.join(workspace, built.replace(/^\.\/dist\//, ''))
@@ -27,7 +27,7 @@ export const stageLibrary = (target: string): void => {
   const fields = { name: '@rollcall/client', files: ['dist', 'manual'], ...copyLibrary(target) }
   writeFileSync(
     join(target, 'package.json'),
-    `${JSON.stringify(publishedManifest('packages/client', fields), null, 2)}\n`,
+    `${JSON.stringify(publishedManifest('packages/clients/client', fields), null, 2)}\n`,
   )
 }
 
@@ -55,7 +55,7 @@ export const copyLibrary = (target: string, declarations: readonly string[] = []
     if (written.has(path)) return
     written.add(path)
     const [workspace = '', ...rest] = path.split('/')
-    const built = readFileSync(join(repoRoot, 'packages', workspace, 'dist', ...rest), 'utf8')
+    const built = readFileSync(join(repoRoot, folderOfPackage(workspace), 'dist', ...rest), 'utf8')
     const text = built.replace(SPECIFIER, (quoted, specifier: string) => {
       const module = resolve(path, specifier)
       if (module === undefined) {
@@ -78,7 +78,7 @@ export const copyLibrary = (target: string, declarations: readonly string[] = []
     exports[name] = { types: `./dist/${types}`, default: `./dist/${code}` }
   }
   declarations.forEach(write)
-  const workspaces = [...new Set([...written].map((path) => `packages/${path.split('/')[0]}`))]
+  const workspaces = [...new Set([...written].map((path) => folderOfPackage(path.split('/')[0] ?? '')))]
   return { exports, dependencies: rangesOf(dependencies, workspaces) }
 }
 

@@ -7,7 +7,7 @@ import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync 
 import { join } from 'node:path'
 import { loadDashboard } from '@rollcall/dashboard'
 import { build, type Metafile } from 'esbuild'
-import { repoRoot } from '../repo.ts'
+import { folderOfPackage, repoRoot } from '../repo.ts'
 import { withLazyBuiltins } from './builtins.ts'
 import { copyLibrary } from './library.ts'
 import { publishedManifest, rangesOf, readManifest } from './manifest.ts'
@@ -69,10 +69,10 @@ export const stageProgram = async (target: string): Promise<void> => {
     absWorkingDir: repoRoot,
     // A thread or process is started by the URL of its file, so it needs an entry point.
     entryPoints: {
-      rollcall: 'packages/cli/dist/program/main.js',
-      watcher: 'packages/watcher/dist/index.js',
-      'encoder-main': 'packages/encoder/dist/process/encoder-main.js',
-      'signature-thread': 'packages/node/dist/signatures/signature-thread.js',
+      rollcall: 'packages/command/cli/dist/program/main.js',
+      watcher: 'packages/calls/watcher/dist/index.js',
+      'encoder-main': 'packages/node/encoder/dist/process/encoder-main.js',
+      'signature-thread': 'packages/node/node/dist/signatures/signature-thread.js',
     },
     outdir: join(target, 'dist'),
     bundle: true,
@@ -96,7 +96,7 @@ export const stageProgram = async (target: string): Promise<void> => {
   mkdirSync(join(target, 'dist'))
   for (const { path, text } of outputFiles) writeFileSync(path, asAscii(withLazyBuiltins(text)))
   const client = copyLibrary(target, ['watcher/index.d.ts'])
-  const manifest = publishedManifest('packages/cli', {
+  const manifest = publishedManifest('packages/command/cli', {
     name: 'rollcall',
     bin: { rollcall: 'bin/rollcall.js' },
     files: ['assets', 'bin', 'dist', 'manual', 'THIRD-PARTY-LICENSES.txt'],
@@ -106,14 +106,14 @@ export const stageProgram = async (target: string): Promise<void> => {
     },
     dependencies: {
       ...client.dependencies,
-      ...rangesOf(EXTERNAL, ['packages/store-level', 'packages/node', 'packages/cli']),
+      ...rangesOf(EXTERNAL, ['packages/registry/store-level', 'packages/node/node', 'packages/command/cli']),
     },
     optionalDependencies: readManifest('.').optionalDependencies,
   })
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   writeFileSync(join(target, 'THIRD-PARTY-LICENSES.txt'), licensesOf(metafile))
   for (const workspace of ['gateway', 'node']) {
-    cpSync(join(repoRoot, 'packages', workspace, 'assets'), join(target, 'assets'), { recursive: true })
+    cpSync(join(repoRoot, folderOfPackage(workspace), 'assets'), join(target, 'assets'), { recursive: true })
   }
   mkdirSync(join(target, 'bin'))
   writeFileSync(join(target, 'bin/rollcall.js'), BIN)
@@ -126,7 +126,7 @@ names appears with another package below.
 
 /** Collects the license texts of all bundled packages, which must be distributed with them. */
 const licensesOf = ({ inputs }: Metafile): string => {
-  const { dependencies } = JSON.parse(readFileSync(join(repoRoot, 'packages/dashboard/package.json'), 'utf8'))
+  const { dependencies } = JSON.parse(readFileSync(join(repoRoot, 'packages/clients/dashboard/package.json'), 'utf8'))
   const foreign = Object.keys(dependencies).filter((name) => !name.startsWith('@rollcall/'))
   const folders = new Set(foreign.map((name) => join(repoRoot, 'node_modules', name)))
   for (const path of Object.keys(inputs)) {

@@ -25,7 +25,7 @@ export const usage = `usage: npm run sim -- --seed S | --seeds N | --minutes M |
   --agents N        agents in each history (3 to 16, from the seed)
   --profile P       "default" for default timings, "fast" for seconds instead of minutes (from the seed)
   --hours H         simulated hours with faults (from the seed)
-  --faults JSON     override faults of the seed: fields of Faults in packages/simulator/src/faults.ts
+  --faults JSON     override faults of the seed: fields of Faults in packages/registry/simulator/src/faults.ts
   --trace           print one line per event: time, node or agent, kind, details`
 
 const HOUR = 3_600_000

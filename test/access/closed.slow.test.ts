@@ -5,7 +5,7 @@ import { DeveloperClient, developerProof, RollcallClient } from '@rollcall/clien
 import { Tunnel } from '@rollcall/client/node'
 import { DEFAULT_ACCESS } from '@rollcall/testkit'
 import { watch } from '@rollcall/watcher'
-import { httpWorkshop } from '../../packages/calls/test/nodes/support/servers.ts'
+import { httpWorkshop } from '../../packages/calls/calls/test/nodes/support/servers.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'

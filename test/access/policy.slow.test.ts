@@ -9,7 +9,7 @@ import { DeveloperClient } from '@rollcall/client'
 import { formatPolicySettings, OPEN_SETTINGS, signDecision } from '@rollcall/protocol'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import { WebSocket } from 'ws'
-import { startAgentServer } from '../../packages/calls/test/nodes/relay/support/agent-server.ts'
+import { startAgentServer } from '../../packages/calls/calls/test/nodes/relay/support/agent-server.ts'
 import {
   developerProofJson,
   expose,
@@ -17,7 +17,7 @@ import {
   RELAY,
   reachable,
   relayOf,
-} from '../../packages/calls/test/nodes/relay/support/exposed.ts'
+} from '../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { LocalCluster } from './local-cluster.ts'
 import { CLOSED, eventually, operatorOf, statusAt } from './policy-support.ts'

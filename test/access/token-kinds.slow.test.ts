@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
-import { Desk } from '../../packages/cli/test/command.ts'
+import { Desk } from '../../packages/command/cli/test/command.ts'
 import { until } from '../e2e/support/wait.ts'
 import { ask } from './ask.ts'
 

@@ -10,7 +10,7 @@ import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster, killWithThisProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 
-const ROLLCALL = fileURLToPath(new URL('../../packages/cli/bin/rollcall.js', import.meta.url))
+const ROLLCALL = fileURLToPath(new URL('../../packages/command/cli/bin/rollcall.js', import.meta.url))
 export const SERVICE_HOST = 'checkout.shop.rollcall.internal'
 
 /** Answers with its address and process id. At SIGTERM it closes its port at once, and finishes open requests. */

@@ -1,8 +1,8 @@
 /** Reads files of a watcher, each in a process of its own with a heap of 256 MiB. */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { inFolder } from '../../packages/watcher/test/folder.ts'
-import { EXCESSIVE, ORDINARY } from '../../packages/watcher/test/large-files.ts'
+import { inFolder } from '../../packages/calls/watcher/test/folder.ts'
+import { EXCESSIVE, ORDINARY } from '../../packages/calls/watcher/test/large-files.ts'
 import type { Bench, Figure } from './bench.ts'
 
 /** Uses the built package, because stripping types has its own cost. */

@@ -1,7 +1,7 @@
 /** Measures what `search.model` costs with the public catalog: while all tools are encoded, and afterwards. */
 import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
-import { installModel } from '../../packages/encoder/test/nodes/support.ts'
+import { installModel } from '../../packages/node/encoder/test/nodes/support.ts'
 import { NativeSession } from '../e2e/support/native-agent.ts'
 import { until } from '../e2e/support/wait.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'

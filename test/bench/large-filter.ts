@@ -1,8 +1,8 @@
 /** Measures the filter of a large registry that changes all the time, without a node: the terms are made up. */
 import { SystemClock } from '@rollcall/node'
 import { CountingMetrics } from '@rollcall/testkit'
-import { LinesLog } from '../../packages/gateway/test/support/harness.ts'
-import { Filters } from '../../packages/runtime/src/search/filters.ts'
+import { LinesLog } from '../../packages/node/gateway/test/support/harness.ts'
+import { Filters } from '../../packages/registry/runtime/src/search/filters.ts'
 import type { Figure } from './bench.ts'
 
 /** An id, a name and a rare word for each of a million entities. */

@@ -19,8 +19,8 @@ import {
   splitContents,
   type Tool,
 } from '@rollcall/protocol'
-import { clientOf, startRelay } from '../../packages/links/test/nodes/support.ts'
-import { configIn, newFolder, removeFolders } from '../../packages/node/test/node-kit.ts'
+import { clientOf, startRelay } from '../../packages/node/links/test/nodes/support.ts'
+import { configIn, newFolder, removeFolders } from '../../packages/node/node/test/node-kit.ts'
 import { until } from '../e2e/support/wait.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
 import type { Bench, Figure } from './bench.ts'

@@ -1,9 +1,9 @@
 /** Calls through two nodes and `rollcall run --expose`, beside a direct call and two chained nginx proxies. */
 import { dirname, join } from 'node:path'
 import { pause, systemClock } from '@rollcall/client'
-import { callWithCuts } from '../../packages/calls/test/nodes/relay/support/cuts.ts'
-import { RELAY } from '../../packages/calls/test/nodes/relay/support/exposed.ts'
-import { removeFolders } from '../../packages/node/test/node-kit.ts'
+import { callWithCuts } from '../../packages/calls/calls/test/nodes/relay/support/cuts.ts'
+import { RELAY } from '../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
+import { removeFolders } from '../../packages/node/node/test/node-kit.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { callTokenAt, exposedRoot, UNLIMITED } from './relay/exposed.ts'

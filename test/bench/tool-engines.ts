@@ -1,8 +1,8 @@
 /** The search for tools without a node: the index alone, or with the process of the model that ROLLCALL_SEARCH_MODEL names. */
 import { join } from 'node:path'
 import type { SearchIndex } from '@rollcall/search'
-import { EncoderProcess } from '../../packages/encoder/src/process/encoder-process.ts'
-import { installModel } from '../../packages/encoder/test/nodes/support.ts'
+import { EncoderProcess } from '../../packages/node/encoder/src/process/encoder-process.ts'
+import { installModel } from '../../packages/node/encoder/test/nodes/support.ts'
 import { indexOf, type PublicDocument } from './public-sets.ts'
 
 /** A search is valid until the engine gets other documents. */

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
-import { startLedger, toolOf } from '../../packages/calls/test/nodes/support/ledger.ts'
+import { company, eventually } from '../../packages/calls/calls/test/nodes/support/company.ts'
+import { startLedger, toolOf } from '../../packages/calls/calls/test/nodes/support/ledger.ts'
 import { browserMissing, faultsOf, headline, sharedBrowser } from './page.ts'
 
 const { cluster, a, b, mint, payments, support, watch, callable, atEnd } = await company()

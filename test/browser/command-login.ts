@@ -1,8 +1,8 @@
 /** The steps of keycloak.faults.test.ts for `rollcall login` and `rollcall logout`. */
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
-import type { Desk, Running } from '../../packages/cli/test/command.ts'
-import { age, fails, savedLogins, succeeds } from '../../packages/cli/test/login-support.ts'
+import type { Desk, Running } from '../../packages/command/cli/test/command.ts'
+import { age, fails, savedLogins, succeeds } from '../../packages/command/cli/test/login-support.ts'
 import { stretched, until, within } from '../e2e/support/wait.ts'
 
 interface Setup {

@@ -14,9 +14,9 @@ import {
   WATCHER_CATEGORY,
   watcherProofJson,
 } from '@rollcall/protocol'
-import { Agent } from '../../packages/runtime/test/support/agent.ts'
-import { Developer } from '../../packages/runtime/test/support/developer.ts'
-import { Service, secretKey } from '../../packages/runtime/test/support/service.ts'
+import { Agent } from '../../packages/registry/runtime/test/support/agent.ts'
+import { Developer } from '../../packages/registry/runtime/test/support/developer.ts'
+import { Service, secretKey } from '../../packages/registry/runtime/test/support/service.ts'
 import { type Frame, FrameSocket } from '../e2e/support/frame-socket.ts'
 import { call } from '../e2e/support/zynd-agent.ts'
 

@@ -1,6 +1,6 @@
 /** Offers MCP servers whose tools a test can change, through a watcher in this process. */
 import { join } from 'node:path'
-import { targetOf, watch } from '../../packages/watcher/src/index.ts'
+import { targetOf, watch } from '../../packages/calls/watcher/src/index.ts'
 
 interface Setup {
   readonly registry: string

@@ -1,8 +1,8 @@
 /** The made-up services that can be called. A real watcher offers them, so that the node gives each answer to "Can I use it?". */
 import assert from 'node:assert/strict'
-import { accountAt, startGuarded } from '../../packages/calls/test/nodes/support/guarded.ts'
-import { startLedger, toolOf } from '../../packages/calls/test/nodes/support/ledger.ts'
-import { runCommand } from '../../packages/cli/src/program/main.ts'
+import { accountAt, startGuarded } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
+import { startLedger, toolOf } from '../../packages/calls/calls/test/nodes/support/ledger.ts'
+import { runCommand } from '../../packages/command/cli/src/program/main.ts'
 import { until } from '../e2e/support/wait.ts'
 import { offer } from './ledgers.ts'
 

@@ -12,7 +12,7 @@ const HEADLESS_SHELL = '/usr/bin/chromium-headless-shell'
 export const CHROMIUM = process.env.CHROMIUM ?? (existsSync(HEADLESS_SHELL) ? HEADLESS_SHELL : '/usr/bin/chromium')
 /** Without these options, Chromium draws on an emulated graphics card. */
 const NO_GPU = ['--disable-gpu', '--disable-software-rasterizer']
-const CLIENT = fileURLToPath(new URL('../../packages/client/src/index.ts', import.meta.url))
+const CLIENT = fileURLToPath(new URL('../../packages/clients/client/src/index.ts', import.meta.url))
 const HTML = `<!doctype html><title>rollcall client</title><script type="module">
 import * as client from '/client.js'
 globalThis.rollcall = client

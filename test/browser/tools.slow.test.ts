@@ -1,9 +1,9 @@
 /** The catalog, the page of all tools, the entries for editors, and what the pages say about a service to which no call passes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
-import { accountAt } from '../../packages/calls/test/nodes/support/guarded.ts'
-import { startLedger } from '../../packages/calls/test/nodes/support/ledger.ts'
+import { company, eventually } from '../../packages/calls/calls/test/nodes/support/company.ts'
+import { accountAt } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
+import { startLedger } from '../../packages/calls/calls/test/nodes/support/ledger.ts'
 import { browserMissing, faultsOf, headline, sharedBrowser } from './page.ts'
 
 const { cluster, b, mint, payments, support, server, byHand, watch, listed } = await company([])

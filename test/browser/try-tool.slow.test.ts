@@ -1,10 +1,10 @@
 /** Ticks tools in Chromium to get an address for them, and calls tools from the page of a service. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startAgent } from '../../packages/calls/test/nodes/support/agent.ts'
-import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
-import { startLedger, toolOf } from '../../packages/calls/test/nodes/support/ledger.ts'
-import { editor } from '../../packages/calls/test/nodes/support/servers.ts'
+import { startAgent } from '../../packages/calls/calls/test/nodes/support/agent.ts'
+import { company, eventually } from '../../packages/calls/calls/test/nodes/support/company.ts'
+import { startLedger, toolOf } from '../../packages/calls/calls/test/nodes/support/ledger.ts'
+import { editor } from '../../packages/calls/calls/test/nodes/support/servers.ts'
 import { browserMissing, faultsOf, headline, sharedBrowser } from './page.ts'
 
 const { b, support, server, byHand, watch, listed, callable, atEnd } = await company([])

@@ -5,8 +5,8 @@ import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { formatKey } from '@rollcall/protocol'
-import { startAgent } from '../../packages/gateway/test/support/agent.ts'
-import { addEntity, startGateway } from '../../packages/gateway/test/support/harness.ts'
+import { startAgent } from '../../packages/node/gateway/test/support/agent.ts'
+import { addEntity, startGateway } from '../../packages/node/gateway/test/support/harness.ts'
 import { pypiProgram } from '../pypi/install.ts'
 
 const at = (path: string, protocolBinding: string, protocolVersion: string): object => ({

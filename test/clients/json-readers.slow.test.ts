@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { type TestContext, test } from 'node:test'
-import { startViews } from '../../packages/discovery/test/harness.ts'
+import { startViews } from '../../packages/node/discovery/test/harness.ts'
 import { pypiProgram } from '../pypi/install.ts'
 
 const SUMMARY = `${'a'.repeat(99)}🙂`

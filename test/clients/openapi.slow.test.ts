@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import swagger from '@fastify/swagger'
 import Fastify from 'fastify'
-import { company } from '../../packages/calls/test/nodes/support/company.ts'
+import { company } from '../../packages/calls/calls/test/nodes/support/company.ts'
 import { pypiProgram } from '../pypi/install.ts'
 
 const python = await pypiProgram('fastapi')

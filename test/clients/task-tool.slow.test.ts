@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import { company } from '../../packages/calls/test/nodes/support/company.ts'
+import { company } from '../../packages/calls/calls/test/nodes/support/company.ts'
 import { npmPackage } from './support/npm-package.ts'
 
 const TOOL = 'payments/everything:simulate-research-query'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, type Desk } from '../../packages/command/cli/test/command.ts'
 import { hasConverged } from '../e2e/support/cluster-view.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { FAST } from '../e2e/support/node-process.ts'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { type Entity, RollcallClient } from '@rollcall/client'
-import { atDesk, type Running } from '../../packages/cli/test/command.ts'
+import { atDesk, type Running } from '../../packages/command/cli/test/command.ts'
 import { until } from './view.ts'
 
 const WAIT_MS = 60_000

@@ -1,7 +1,7 @@
 /** Checks the names and addresses that `rollcall run --docker` gives to containers of the real engine. */
 import assert from 'node:assert/strict'
 import { RollcallClient } from '@rollcall/client'
-import { atDesk } from '../../packages/cli/test/command.ts'
+import { atDesk } from '../../packages/command/cli/test/command.ts'
 import { engineOf, type LabelsInit } from './labels.ts'
 import { BASE_IMAGE } from './replicas.ts'
 import { until } from './view.ts'

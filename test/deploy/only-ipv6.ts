@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Running } from '../../packages/cli/test/command.ts'
+import { Running } from '../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 
 const PODS = ['six-0', 'six-1']
@@ -19,7 +19,7 @@ export const checkOnlyIpv6 = async (desk, { containers: [{ env }] }) => {
     const ofImage = `ROLLCALL_CONFIG=deploy/config/image.toml ROLLCALL_REGISTRY_URL=http://127.0.0.1:8080`
     return `ip netns exec ${pod} env ${ofImage} ${variables} HOME=${desk.path(pod)} ROLLCALL_NODE_DATA_DIR=${desk.path(pod)} ${words}`
   }
-  const rollcall = `${process.execPath} ${join(repoRoot, 'packages/cli/bin/rollcall.js')}`
+  const rollcall = `${process.execPath} ${join(repoRoot, 'packages/command/cli/bin/rollcall.js')}`
   const script = [
     `mount -t tmpfs none /run && mount --bind ${desk.path('hosts')} /etc/hosts`,
     ...PODS.map((pod) => `ip netns add ${pod} && ip -n ${pod} link set lo up`),

@@ -17,7 +17,10 @@ test('the systemd unit is valid and hardened', async (t) => {
   const unit = join(folder, 'rollcall.service')
   const text = await readFile(join(repoRoot, 'deploy/systemd/rollcall.service'), 'utf8')
   // The command is not installed on this machine.
-  await writeFile(unit, text.replace('ExecStart=rollcall ', `ExecStart=${repoRoot}/packages/cli/bin/rollcall.js `))
+  await writeFile(
+    unit,
+    text.replace('ExecStart=rollcall ', `ExecStart=${repoRoot}/packages/command/cli/bin/rollcall.js `),
+  )
 
   const analyze = (...args: string[]): { readonly status: number | null; readonly output: string } => {
     const { status, stdout, stderr } = spawnSync('systemd-analyze', [...args, unit], { encoding: 'utf8' })

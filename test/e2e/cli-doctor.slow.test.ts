@@ -1,7 +1,7 @@
 /** Tests that `rollcall doctor` reports connection problems with cause and remedy. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, type Desk } from '../../packages/command/cli/test/command.ts'
 import { hasConverged } from './support/cluster-view.ts'
 import { freePort } from './support/free-port.ts'
 import { NativeSession, registerNatively } from './support/native-agent.ts'

@@ -1,7 +1,7 @@
 /** Commands find entities by name and by the start of the id, and use the entity of the current key by default. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, type Desk } from '../../packages/command/cli/test/command.ts'
 import { Cluster } from './support/node-process.ts'
 
 let cluster: Cluster

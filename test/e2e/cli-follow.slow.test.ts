@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { after, before, test } from 'node:test'
-import { atBuiltDesk, type Desk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, type Desk } from '../../packages/command/cli/test/command.ts'
 import { Cluster } from './support/node-process.ts'
 
 let cluster: Cluster

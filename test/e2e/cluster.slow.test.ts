@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import { atDesk, Running } from '../../packages/cli/test/command.ts'
+import { atDesk, Running } from '../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePortRange } from './support/free-port.ts'
 import { ROLLCALL } from './support/node-process.ts'
@@ -26,7 +26,7 @@ after(() => {
 })
 
 /** The command that `npm run cluster` starts. Its processes take twice as long to start as those of the bundle. */
-const CHECKOUT = 'packages/cli/bin/rollcall.js'
+const CHECKOUT = 'packages/command/cli/bin/rollcall.js'
 
 const startWith = (program: string, port: number, ...more: string[]) => {
   const flags = [program, 'dev']

@@ -18,7 +18,7 @@ import {
   textsIn,
   utf8,
 } from '@rollcall/protocol'
-import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk } from '../../packages/command/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { runPython, withoutPython } from './support/python-sources.ts'
 import { call, ZyndAgent } from './support/zynd-agent.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { type RunningNode, startNode } from '@rollcall/node'
-import { configIn, newFolder, removeFolders, until } from '../../packages/node/test/node-kit.ts'
+import { configIn, newFolder, removeFolders, until } from '../../packages/node/node/test/node-kit.ts'
 import { NativeSession, registerNatively } from './support/native-agent.ts'
 import { ZyndAgent } from './support/zynd-agent.ts'
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
-import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk } from '../../packages/command/cli/test/command.ts'
 import {
   BEAT_INTERVAL_MS,
   type BeatingAgent,

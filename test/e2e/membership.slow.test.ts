@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk } from '../../packages/command/cli/test/command.ts'
 import { FAST, NodeProcess } from './support/node-process.ts'
 import { until } from './support/wait.ts'
 

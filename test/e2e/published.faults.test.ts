@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
-import { Running } from '../../packages/cli/test/command.ts'
+import { Running } from '../../packages/command/cli/test/command.ts'
 import { stageReadme } from '../../scripts/pack/readme.ts'
 import { repoRoot } from '../../scripts/repo.ts'
 import { freePort } from './support/free-port.ts'
@@ -92,7 +92,7 @@ test('the links of a released README lead to files of the repository at its tag'
 
 test('without a public repository, a package contains the pages that its README links to', () => {
   delete process.env.GITHUB_REPOSITORY
-  for (const workspace of ['packages/cli', 'packages/client']) {
+  for (const workspace of ['packages/command/cli', 'packages/clients/client']) {
     const target = join(folder, workspace)
     stageReadme(workspace, target)
     assertLinksWork(join(target, 'README.md'))
@@ -108,8 +108,8 @@ test('the node answers DNS queries', async () => {
 
 test('each package has keywords and its repository address', async () => {
   for (const [name, directory] of [
-    ['rollcall', 'packages/cli'],
-    ['@rollcall/client', 'packages/client'],
+    ['rollcall', 'packages/command/cli'],
+    ['@rollcall/client', 'packages/clients/client'],
   ] as const) {
     const manifest = JSON.parse(await readFile(join(folder, 'node_modules', name, 'package.json'), 'utf8'))
     const url = 'git+https://github.com/example/rollcall.git'
@@ -119,7 +119,7 @@ test('each package has keywords and its repository address', async () => {
 })
 
 test('npx runs the command in the version of the repository', async () => {
-  const { version } = JSON.parse(await readFile(join(repoRoot, 'packages/cli/package.json'), 'utf8'))
+  const { version } = JSON.parse(await readFile(join(repoRoot, 'packages/command/cli/package.json'), 'utf8'))
   assert.equal((await run('npx', '--no-install', 'rollcall', '--version')).stdout.trim(), version)
 })
 

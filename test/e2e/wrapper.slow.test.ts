@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { after, test } from 'node:test'
-import { atBuiltDesk, type Desk, Running } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk, type Desk, Running } from '../../packages/command/cli/test/command.ts'
 import { Cluster, killWithThisProcess, ROLLCALL } from './support/node-process.ts'
 import { until, within } from './support/wait.ts'
 

@@ -1,6 +1,6 @@
 /** Whole nodes in memory whose mesh, disk and clock a test can break, and a receiver of alerts in each format. */
-import { clock, runClock } from '../../packages/calls/test/memory/support/time.ts'
-import '../../packages/calls/test/memory/support/network.ts'
+import { clock, runClock } from '../../packages/calls/calls/test/memory/support/time.ts'
+import '../../packages/calls/calls/test/memory/support/network.ts'
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { nativeSigner } from '@rollcall/identity/node'
 import { loadConfig, startNode } from '@rollcall/node'
 import { decodeReport, encodeReport, nodeIdOf } from '@rollcall/protocol'
 import { inlineVerifier, MemoryMeshNetwork, MemoryStore, SeededRandom, withOpenAccess } from '@rollcall/testkit'
-import { SettingsFile } from '../../packages/node/src/settings-file.ts'
+import { SettingsFile } from '../../packages/node/node/src/settings-file.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 
 export const FORMATS = ['webhook', 'slack', 'alertmanager']

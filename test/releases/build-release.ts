@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, globSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { repoRoot } from '../../scripts/repo.ts'
+import { folderOfPackage, repoRoot } from '../../scripts/repo.ts'
 import { until } from '../e2e/support/wait.ts'
 import { RELEASE } from './release.ts'
 
@@ -29,8 +29,9 @@ export const buildRelease = async (commit: string, target: string): Promise<stri
   await run('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'], { cwd: target })
   // The types were checked at the release.
   const compiler = join(target, 'node_modules/typescript/bin/tsc')
-  await run(process.execPath, [compiler, '-b', '--noCheck', 'packages/cli'], { cwd: target })
-  return join(target, 'packages/cli/bin/rollcall.js')
+  const cli = folderOfPackage('cli', target)
+  await run(process.execPath, [compiler, '-b', '--noCheck', cli], { cwd: target })
+  return join(target, cli, 'bin/rollcall.js')
 }
 
 /** Bundles a built tree into a new folder with its own script, as users install it. Its command starts in half the time of the tree's. */

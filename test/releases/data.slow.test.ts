@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { DeveloperClient, Team } from '@rollcall/client'
 import { restoreBackup } from '@rollcall/data'
 import type { JsonObject } from '@rollcall/protocol'
-import { accountAt, startGuarded } from '../../packages/calls/test/nodes/support/guarded.ts'
+import { accountAt, startGuarded } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
 import { NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import { assertAnswers, contentOf, get, unpack } from './fixture.ts'
@@ -17,7 +17,8 @@ import { markLoginsAsUsed, SHOWS_KEY, startWatcher } from './fixture-watcher.ts'
 import { accepted, Owner } from './owners.ts'
 
 const ROLLCALL =
-  process.env.ROLLCALL_TEST_PROGRAM ?? fileURLToPath(new URL('../../packages/cli/bin/rollcall.js', import.meta.url))
+  process.env.ROLLCALL_TEST_PROGRAM ??
+  fileURLToPath(new URL('../../packages/command/cli/bin/rollcall.js', import.meta.url))
 
 const rollcall = (...words: string[]): Promise<{ readonly code: unknown; readonly output: string }> =>
   new Promise((resolve) => {

@@ -1,7 +1,7 @@
 /** Migrates the store in the first argument. Sends itself SIGKILL before the change of a folder whose number is the second. */
 import files from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
-import { prepareStore } from '../../packages/data/src/migration/migrate.ts'
+import { prepareStore } from '../../packages/registry/data/src/migration/migrate.ts'
 
 const [location = '', point] = process.argv.slice(2)
 let changes = 0

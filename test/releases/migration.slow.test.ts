@@ -20,8 +20,8 @@ import {
   utf8,
 } from '@rollcall/protocol'
 import { type AnyTable, StoreView, writeRows } from '@rollcall/store-level'
-import { readOldEntry } from '../../packages/data/src/migration/format1-rows.ts'
-import { createStore } from '../../packages/data/src/store.ts'
+import { readOldEntry } from '../../packages/registry/data/src/migration/format1-rows.ts'
+import { createStore } from '../../packages/registry/data/src/store.ts'
 import { contentOf, unpack } from './fixture.ts'
 import { Owner } from './owners.ts'
 

@@ -20,7 +20,7 @@ import { startCallingTeam } from './calls-in-upgrade.ts'
 import { RELEASE } from './release.ts'
 import { SteadyWriter } from './steady-writer.ts'
 
-const CURRENT_VERSION = readManifest('packages/cli').version
+const CURRENT_VERSION = readManifest('packages/command/cli').version
 /** The threshold must outlast a restart, which has taken over 20 s on a busy machine. Otherwise the stored heartbeats expire, as they should. */
 const SETTINGS = [
   'heartbeat.interval_seconds=2',

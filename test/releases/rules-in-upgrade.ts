@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { accountAt, startGuarded } from '../../packages/calls/test/nodes/support/guarded.ts'
+import { accountAt, startGuarded } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
 import { type NodeProcess, ROLLCALL } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 

@@ -1,7 +1,7 @@
 /** Step 17 of the story. It needs a cluster of its own, because that of the other steps has settings. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk } from '../../packages/command/cli/test/command.ts'
 import { ask } from '../access/ask.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { until } from '../e2e/support/wait.ts'

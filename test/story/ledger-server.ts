@@ -1,7 +1,7 @@
 /** A server of the official SDK that reads a SQLite file for each call. Arguments: its name, and that file. It prints its URL. */
 import { DatabaseSync } from 'node:sqlite'
 import { McpServer } from '@modelcontextprotocol/server'
-import { httpWorkshop } from '../../packages/calls/test/nodes/support/servers.ts'
+import { httpWorkshop } from '../../packages/calls/calls/test/nodes/support/servers.ts'
 
 const [name, file] = process.argv.slice(2)
 

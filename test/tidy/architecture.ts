@@ -3,6 +3,7 @@
  * and the imports in the sources.
  */
 
+import { basename } from 'node:path'
 import type { RepoFile } from '../../scripts/repo.ts'
 import { codeOnly } from './code.ts'
 import { isCode } from './finding.ts'
@@ -69,7 +70,7 @@ function packageBehind(alias: string, manifest: Manifest): string | undefined {
 /** True when a relative import of this file leaves the folder of its package. */
 function leavesPackage(path: string, specifier: string): boolean {
   if (!specifier.startsWith('.')) return false
-  const depthInPackage = path.split('/').length - 3
+  const depthInPackage = path.split('/').length - 4
   return specifier.split('/').filter((part) => part === '..').length > depthInPackage
 }
 
@@ -81,7 +82,7 @@ function namesInStrings({ text }: RepoFile): string[] {
 const unique = (names: (string | undefined)[]): string[] =>
   [...new Set(names.filter((name) => name !== undefined))].sort()
 
-/** The package in `packages/FOLDER/`, read from the files of the repository. Throws when its package.json is missing. */
+/** The package in `packages/GROUP/NAME/`, read from the files of the repository. Throws when its package.json is missing. */
 export function readPackage(folder: string, files: readonly RepoFile[]): Package {
   const base = `packages/${folder}/`
   const textOf = (name: string): string => {
@@ -101,10 +102,10 @@ export function readPackage(folder: string, files: readonly RepoFile[]): Package
         .map((name) => (name.startsWith('#') ? packageBehind(name, manifest) : packageOf(name))),
     )
   return {
-    name: folder,
+    name: basename(folder),
     dependencies: Object.keys(manifest.dependencies ?? {}).sort(),
     devDependencies: Object.keys(manifest.devDependencies ?? {}).sort(),
-    references: (config.references ?? []).map(({ path }) => path.replace(/^\.\.\//, '')).sort(),
+    references: (config.references ?? []).map(({ path }) => basename(path)).sort(),
     imports: importsOf(sources),
     // Tests on whole nodes use the packages above their own.
     testImports: importsOf(tests.filter(({ path }) => !/^test\/(?:nodes|memory)\//.test(path.slice(base.length)))),

@@ -1,10 +1,10 @@
 /** Checks statements of the Markdown files about the repository. */
 
-import { ALERT_TYPES } from '../../packages/alerts/src/event-types.ts'
+import { ALERT_TYPES } from '../../packages/node/alerts/src/event-types.ts'
 import type { RepoFile } from '../../scripts/repo.ts'
 import { type Finding, isCode } from './finding.ts'
 
-const settingsPath = /^packages\/[^/]+\/src\/(?:config\/)?(?:\w+-)?settings\.ts$/
+const settingsPath = /^packages\/[^/]+\/[^/]+\/src\/(?:config\/)?(?:\w+-)?settings\.ts$/
 
 /** Names that documents may refer to: paths of files and folders, npm scripts, and settings such as `mesh.listen`. */
 export type Facts = { paths: ReadonlySet<string>; scripts: ReadonlySet<string>; settings: ReadonlySet<string> }

@@ -14,4 +14,4 @@ export function describeFindings(findings: readonly Finding[]): string {
 
 export const isCode = (path: string): boolean => /\.(?:ts|tsx|mjs|js)$/.test(path)
 export const isTest = (path: string): boolean => /\.test\.tsx?$/.test(path)
-export const isSource = (path: string): boolean => /^packages\/[^/]+\/src\//.test(path) && isCode(path)
+export const isSource = (path: string): boolean => /^packages\/[^/]+\/[^/]+\/src\//.test(path) && isCode(path)

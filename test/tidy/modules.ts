@@ -37,7 +37,7 @@ const rawReadsIn = (text: string): number[] => {
 
 export const checkModules: Check = (files) => {
   const folders = files.flatMap(({ path, text }) =>
-    /^packages\/[^/]+\/src\/index\.ts$/.test(path) && text.includes('defineModule(')
+    /^packages\/[^/]+\/[^/]+\/src\/index\.ts$/.test(path) && text.includes('defineModule(')
       ? path.replace('index.ts', '')
       : [],
   )

@@ -18,7 +18,7 @@ export type PatternRule = {
   sample: { path: string; bad: string[]; good: string[] }
 }
 
-const isPure = (path: string): boolean => /^packages\/(?:protocol|core|access|search)\/src\//.test(path)
+const isPure = (path: string): boolean => /^packages\/[^/]+\/(?:protocol|core|access|search)\/src\//.test(path)
 
 export const patternRules: readonly PatternRule[] = [
   {
@@ -27,7 +27,11 @@ export const patternRules: readonly PatternRule[] = [
     applies: isCode,
     sees: 'text',
     pattern: new RegExp(`\\b(?:${'TO~DO|FIX~ME|XX~X|HA~CK'.replaceAll('~', '')})\\b`, 'g'),
-    sample: { path: 'packages/core/src/a.ts', bad: ['// TO~DO: more', '/* FIX~ME */'], good: ['const todo = 1'] },
+    sample: {
+      path: 'packages/registry/core/src/a.ts',
+      bad: ['// TO~DO: more', '/* FIX~ME */'],
+      good: ['const todo = 1'],
+    },
   },
   {
     name: 'no test is switched off or run alone',
@@ -56,7 +60,7 @@ export const patternRules: readonly PatternRule[] = [
     sees: 'code',
     pattern: /\bcatch\s*(?:\([^)]*\))?\s*\{\s*\}|\.catch\(\s*(?:\([^)]*\)|\w+)\s*=>\s*(?:\{\s*\}|undefined|null)\s*\)/g,
     sample: {
-      path: 'packages/core/src/a.ts',
+      path: 'packages/registry/core/src/a.ts',
       bad: ['try { a() } catch {}', 'try { a() } catch (error) {\n  // never mind\n}', 'void a().catch(() => {})'],
       good: ['try { a() } catch (error) {\n  report(error)\n}', 'void a().catch((error) => report(error))'],
     },
@@ -68,7 +72,7 @@ export const patternRules: readonly PatternRule[] = [
     sees: 'code',
     pattern: /\bDate\.now\b|\bnew Date\(|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bprocess\./g,
     sample: {
-      path: 'packages/core/src/a.ts',
+      path: 'packages/registry/core/src/a.ts',
       bad: ['const now = Date.now()', 'new Date(0)', 'Math.random()', 'setTimeout(a, 1)', 'process.env.A'],
       good: ['// Date.now() is denied here', 'step(state, events, { nowMs, random })'],
     },
@@ -80,7 +84,7 @@ export const patternRules: readonly PatternRule[] = [
     sees: 'code',
     pattern: /(?::|\bas|<|,|\||=>)\s*any\b(?!\s*[(:])/g,
     sample: {
-      path: 'packages/core/src/a.ts',
+      path: 'packages/registry/core/src/a.ts',
       bad: ['const a: any = 1', 'b as any', 'Map<string, any>', 'const c: any[] = []'],
       good: ['// any node: it may say so', 'const any = 1', 'f({ any: 1 })'],
     },
@@ -91,24 +95,28 @@ export const patternRules: readonly PatternRule[] = [
     applies: isSource,
     sees: 'text',
     pattern: /@ts-(?:ignore|expect-error|nocheck)\b/g,
-    sample: { path: 'packages/core/src/a.ts', bad: ['// @ts-ignore', '// @ts-nocheck'], good: ['// ts-nodes'] },
+    sample: {
+      path: 'packages/registry/core/src/a.ts',
+      bad: ['// @ts-ignore', '// @ts-nocheck'],
+      good: ['// ts-nodes'],
+    },
   },
   {
     name: 'only the command line prints',
     message: 'use the log port',
-    applies: (path) => isSource(path) && !path.startsWith('packages/cli/'),
+    applies: (path) => isSource(path) && !path.startsWith('packages/command/cli/'),
     sees: 'code',
     pattern: /\bconsole\./g,
-    sample: { path: 'packages/node/src/a.ts', bad: ['console.log(1)'], good: ['log.info("console.log")'] },
+    sample: { path: 'packages/node/node/src/a.ts', bad: ['console.log(1)'], good: ['log.info("console.log")'] },
   },
   {
     name: 'messages for users cite no rule',
     message: 'say it in words, and cite the rule in a comment',
-    applies: (path) => isSource(path) && !/^packages\/(?:simulator|testkit)\//.test(path),
+    applies: (path) => isSource(path) && !/^packages\/[^/]+\/(?:simulator|testkit)\//.test(path),
     sees: 'text',
     pattern: /^(?!\s*(?:\/?\*|\/\/)).*\([A-Z]\d{1,2}[a-z]?(?:, [A-Z]\d{1,2}[a-z]?)*\)\.?['"`]/gm,
     sample: {
-      path: 'packages/core/src/a.ts',
+      path: 'packages/registry/core/src/a.ts',
       bad: ["fail('register again (M7)')", "help: 'Operations in order (M2, L8a).',"],
       good: ["/** Sorts 'a' (M7)`. */", "fail('register again') // (M7)"],
     },

@@ -1,6 +1,6 @@
-"""Checks packages/protocol/vectors with Python's standard library alone.
+"""Checks packages/base/protocol/vectors with Python's standard library alone.
 
-    python3 test/vectors/check.py packages/protocol/vectors
+    python3 test/vectors/check.py packages/base/protocol/vectors
 
 This implementation is independent of the TypeScript sources. It uses json.dumps for canonical JSON, the layouts of SPEC.md and
 docs/zynd-wire.md, and Ed25519 according to RFC 8032 section 5.1 with the strict checks of rule I2. If the package `cryptography`

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { after, describe, test } from 'node:test'
-import { RELAY, reachable } from '../../packages/calls/test/nodes/relay/support/exposed.ts'
+import { RELAY, reachable } from '../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
 import { serve } from '../clients/support/mcp-servers.ts'
 import { ManyServers } from '../e2e/support/many-servers.ts'
 import { until } from '../e2e/support/wait.ts'

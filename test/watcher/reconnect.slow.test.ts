@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { atBuiltDesk } from '../../packages/command/cli/test/command.ts'
 import { LocalCluster } from '../access/local-cluster.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { stretched, until } from '../e2e/support/wait.ts'

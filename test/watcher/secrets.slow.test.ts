@@ -4,10 +4,10 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
-import { company, eventually } from '../../packages/calls/test/nodes/support/company.ts'
-import { accountAt, WHOAMI } from '../../packages/calls/test/nodes/support/guarded.ts'
-import { BY_HAND } from '../../packages/calls/test/nodes/support/servers.ts'
-import { atBuiltDesk } from '../../packages/cli/test/command.ts'
+import { company, eventually } from '../../packages/calls/calls/test/nodes/support/company.ts'
+import { accountAt, WHOAMI } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
+import { BY_HAND } from '../../packages/calls/calls/test/nodes/support/servers.ts'
+import { atBuiltDesk } from '../../packages/command/cli/test/command.ts'
 
 const { cluster, a, b, payments, support, callable } = await company(['limits.reads_per_address_per_minute=0'])
 const [owner, sam] = [accountAt(b.url, payments), accountAt(b.url, support)]

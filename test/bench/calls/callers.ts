@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { isRunning } from '../../../packages/calls/test/nodes/support/servers.ts'
-import { smallPool } from '../../../packages/watcher/test/small-pool.ts'
+import { isRunning } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
+import { smallPool } from '../../../packages/calls/watcher/test/small-pool.ts'
 import { until } from '../../e2e/support/wait.ts'
 
 const AT_ONCE = 20

@@ -1,5 +1,5 @@
 /** The CPU time that node and watcher take for a call, beside that of a release. The two take turns at the same server. */
-import { httpByHand } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { httpByHand } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { withBothBundles } from '../bundles.ts'
 import { cpuMicrosOf } from '../cpu.ts'

@@ -1,7 +1,7 @@
 /** A server of the official SDK with sessions and 50 tools of a usual size. Its arguments are the port, and `usual` or `lean`. */
 import { McpServer, Server } from '@modelcontextprotocol/server'
 import { z } from 'zod'
-import { httpWorkshop } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { httpWorkshop } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 
 const tools = Array.from({ length: 50 }, (_, at) => ({
   name: `tool_${at}`,

@@ -1,6 +1,6 @@
 /**
  * Gives real agents the same tasks through a node and with the official client, and compares words and outcomes. With
- * ROLLCALL_TEST_RECORD=1 it writes the recordings that packages/serving/test/agent-recordings.test.ts replays.
+ * ROLLCALL_TEST_RECORD=1 it writes the recordings that packages/calls/serving/test/agent-recordings.test.ts replays.
  */
 
 import { writeFileSync } from 'node:fs'
@@ -98,7 +98,7 @@ const compare = async ({ name, url, card, exchanges }, model, { quick, say }) =>
     if (ours.state === theirs.state && hasSameWords) same++
     else say(`${name}, ${message}: ${ours.state} "${one}", but directly ${theirs.state} "${other}"`)
   }
-  const file = new URL(`../../../packages/serving/test/recordings/${name}.jsonl`, import.meta.url)
+  const file = new URL(`../../../packages/calls/serving/test/recordings/${name}.jsonl`, import.meta.url)
   const lines = [
     { version: card.supportedInterfaces ? '1.0' : '0.3' },
     ...steps.filter(({ message }) => message !== 'slow'),

@@ -1,7 +1,7 @@
 /** Calls while servers, watchers and nodes are killed in turn. Each outcome is compared with what the servers have run. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
-import { plainClient } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { plainClient } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 import { answers, onStage } from './stage.ts'
 
 const NONE = { is: 'at most', value: 0 }

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { watch } from '@rollcall/watcher'
-import { accountAt } from '../../../packages/calls/test/nodes/support/guarded.ts'
+import { accountAt } from '../../../packages/calls/calls/test/nodes/support/guarded.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { onStage } from './stage.ts'
 

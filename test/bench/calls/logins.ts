@@ -1,6 +1,6 @@
 /** Twenty people call with tokens that last 5 s and refresh tokens that work once, while nodes are killed and the watcher restarts. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { accountAt, startGuarded } from '../../../packages/calls/test/nodes/support/guarded.ts'
+import { accountAt, startGuarded } from '../../../packages/calls/calls/test/nodes/support/guarded.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { onStage } from './stage.ts'
 

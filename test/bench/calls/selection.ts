@@ -1,7 +1,7 @@
 /** The list of 50 selected tools of 20 servers, beside the list of 50 tools directly at one server of the official SDK. */
 import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
-import { editor, plainClient } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { editor, plainClient } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { onStage, quantile } from './stage.ts'

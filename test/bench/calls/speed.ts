@@ -1,6 +1,6 @@
 /** The time of a call beside a direct one, and beside servers that misbehave. */
 import assert from 'node:assert/strict'
-import { editor, WORKSHOP } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { editor, WORKSHOP } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { answers, onStage, quantile } from './stage.ts'
 

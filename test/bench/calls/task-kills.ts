@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
 import { RollcallClient } from '@rollcall/client'
-import { startAuthor } from '../../../packages/calls/test/nodes/support/agent.ts'
+import { startAuthor } from '../../../packages/calls/calls/test/nodes/support/agent.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { onStage, quantile } from './stage.ts'
 

@@ -1,7 +1,7 @@
 /** A server of the official SDK with sessions: `tool-server.ts PORT TOOLS`. It has `echo`, and other tools of a usual size. */
 import { McpServer } from '@modelcontextprotocol/server'
 import { z } from 'zod'
-import { httpWorkshop } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { httpWorkshop } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 
 const [port, count] = process.argv.slice(2).map(Number)
 const inputSchema = z.object({

@@ -1,6 +1,6 @@
 /** People and models who search and call at all nodes. Counts their requests and what failed. */
-import { accountAt } from '../../../packages/calls/test/nodes/support/guarded.ts'
-import { editor } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { accountAt } from '../../../packages/calls/calls/test/nodes/support/guarded.ts'
+import { editor } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 import { metricsText } from '../../e2e/support/metrics.ts'
 
 const WORDS = ['times of high water', 'tide', 'low watr', 'agent']

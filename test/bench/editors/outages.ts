@@ -1,9 +1,9 @@
 /** After `rollcall login` and `rollcall connect --write`, each editor goes on through an expired token, a killed node and a new watcher. */
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
-import { accountAt } from '../../../packages/calls/test/nodes/support/guarded.ts'
-import { BY_HAND } from '../../../packages/calls/test/nodes/support/servers.ts'
-import { AUDIENCE, MockIssuer } from '../../../packages/cli/test/mock-issuer.ts'
+import { accountAt } from '../../../packages/calls/calls/test/nodes/support/guarded.ts'
+import { BY_HAND } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
+import { AUDIENCE, MockIssuer } from '../../../packages/command/cli/test/mock-issuer.ts'
 import { until } from '../../e2e/support/wait.ts'
 import { onStage } from '../calls/stage.ts'
 import { HOSTS, runEditor } from './hosts.ts'

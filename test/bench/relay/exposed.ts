@@ -1,8 +1,8 @@
 /** Finds the agent that `Programs.expose` has listed. */
 
-import { bearer, reachable } from '../../../packages/calls/test/nodes/relay/support/exposed.ts'
-import { tokensAt } from '../../../packages/calls/test/nodes/relay/support/tokens.ts'
-import { configIn, newFolder } from '../../../packages/node/test/node-kit.ts'
+import { bearer, reachable } from '../../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
+import { tokensAt } from '../../../packages/calls/calls/test/nodes/relay/support/tokens.ts'
+import { configIn, newFolder } from '../../../packages/node/node/test/node-kit.ts'
 import { until } from '../../e2e/support/wait.ts'
 
 /** Settings of nodes for one caller that calls at full speed. */

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
-import { startAgentServer } from '../../../packages/calls/test/nodes/relay/support/agent-server.ts'
+import { startAgentServer } from '../../../packages/calls/calls/test/nodes/relay/support/agent-server.ts'
 
 const [role, root, token, streams] = process.argv.slice(2)
 

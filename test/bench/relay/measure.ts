@@ -7,8 +7,8 @@ import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { HeartbeatSession, pause, RollcallClient, systemClock } from '@rollcall/client'
 import { nodeWebSocket } from '@rollcall/client/node'
-import { blocks } from '../../../packages/calls/test/nodes/relay/support/agent-server.ts'
-import { newSigner } from '../../../packages/calls/test/nodes/relay/support/exposed.ts'
+import { blocks } from '../../../packages/calls/calls/test/nodes/relay/support/agent-server.ts'
+import { newSigner } from '../../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
 
 export const MIB = 1024 * 1024
 

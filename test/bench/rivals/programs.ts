@@ -58,7 +58,7 @@ const rival = (name: string, args: readonly string[]): Command | undefined => {
 }
 
 const AGENTDNS_SCRIPT = fileURLToPath(new URL('./agentdns.sh', import.meta.url))
-export const ROLLCALL = fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
+export const ROLLCALL = fileURLToPath(new URL('../../../packages/command/cli/bin/rollcall.js', import.meta.url))
 
 const ask = async (port: number, path: string, body?: string, token?: string) => {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }

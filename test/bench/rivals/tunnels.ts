@@ -1,7 +1,7 @@
 /** Calls of one server through one rollcall node, and through the server of another tunnel. */
 import { dirname, join } from 'node:path'
-import { RELAY } from '../../../packages/calls/test/nodes/relay/support/exposed.ts'
-import { removeFolders } from '../../../packages/node/test/node-kit.ts'
+import { RELAY } from '../../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
+import { removeFolders } from '../../../packages/node/node/test/node-kit.ts'
 import { freePort } from '../../e2e/support/free-port.ts'
 import { Cluster, FAST } from '../../e2e/support/node-process.ts'
 import { until } from '../../e2e/support/wait.ts'

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { JsonObject } from '@rollcall/protocol'
 
-const TABLE = new URL('../../../packages/node/assets/word-vectors.bin.gz', import.meta.url)
+const TABLE = new URL('../../../packages/node/node/assets/word-vectors.bin.gz', import.meta.url)
 const HEAD_BYTES = 8
 const TOPICS = 2_000
 const TOPIC_WORDS = 12

@@ -25,12 +25,12 @@ const registeredMs = (baseMs: number, number: number, count: number): number =>
 /** Returns a hash of the code that determines the content of a store. */
 const codeVersion = (): string => {
   const hash = createHash('sha256')
-  for (const path of ['../../../packages/protocol/src', '../../../packages/store-level/src']) {
+  for (const path of ['../../../packages/base/protocol/src', '../../../packages/registry/store-level/src']) {
     const folder = fileURLToPath(new URL(path, import.meta.url))
     for (const name of readdirSync(folder).sort())
       if (name.endsWith('.ts')) hash.update(readFileSync(join(folder, name)))
   }
-  for (const path of ['../../../packages/core/src/state/rows.ts', 'entity.ts'])
+  for (const path of ['../../../packages/registry/core/src/state/rows.ts', 'entity.ts'])
     hash.update(readFileSync(fileURLToPath(new URL(path, import.meta.url))))
   return hash.digest('hex').slice(0, 12)
 }
@@ -90,7 +90,7 @@ export class LargeStore {
 const openStore = async (dataDir: string, root: string): Promise<LevelStore> => {
   const location = join(dataDir, STORE_FOLDER)
   await mkdir(location, { recursive: true, mode: 0o700 })
-  const built = await import(pathToFileURL(join(root, 'packages/store-level/dist/index.js')).href)
+  const built = await import(pathToFileURL(join(root, 'node_modules/@rollcall/store-level/dist/index.js')).href)
   const store = new built.LevelStore({ location })
   await store.open()
   return store

@@ -1,5 +1,5 @@
 /** Each page of the dashboard: the CPU time of its requests, and of the browser's main thread. */
-import { VIEWS } from '../../../packages/gateway/src/pages/dashboard.ts'
+import { VIEWS } from '../../../packages/node/gateway/src/pages/dashboard.ts'
 
 const STILL_MS = 300
 

@@ -4,7 +4,7 @@ import { DeveloperClient, RollcallClient } from '@rollcall/client'
 import { developerProof } from '@rollcall/identity'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { slugOf } from '@rollcall/protocol'
-import { editor } from '../../../packages/calls/test/nodes/support/servers.ts'
+import { editor } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
 import { runPython } from '../../e2e/support/python-sources.ts'
 import { ROUTES } from './meter.ts'
 

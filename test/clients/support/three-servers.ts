@@ -1,5 +1,5 @@
 /** Three MCP servers with nine tools, of which a selection takes five. One can die, and one can hang. */
-import { startLedger, toolOf } from '../../../packages/calls/test/nodes/support/ledger.ts'
+import { startLedger, toolOf } from '../../../packages/calls/calls/test/nodes/support/ledger.ts'
 
 const TOOLS = {
   ledger: ['get_balance', 'list_invoices', 'delete_account'],

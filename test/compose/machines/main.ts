@@ -4,7 +4,7 @@
  *   npm run test:machines             everything, in about five minutes; needs root, nft, HAProxy, Pebble and Caddy
  *   npm run test:machines -- first    only the start and the loss of each machine
  */
-import { startLedger } from '../../../packages/calls/test/nodes/support/ledger.ts'
+import { startLedger } from '../../../packages/calls/calls/test/nodes/support/ledger.ts'
 import { runChecks } from '../run-checks.ts'
 import { firstDay } from './first-day.ts'
 import { laterJobs } from './later-jobs.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Running } from '../../../packages/cli/test/command.ts'
+import type { Running } from '../../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { COMPANY_PAGE, type Machine } from './guide.ts'
 import { until } from './wait.ts'

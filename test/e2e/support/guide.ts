@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Ended, Running } from '../../../packages/cli/test/command.ts'
+import { type Ended, Running } from '../../../packages/command/cli/test/command.ts'
 import { readRepo, repoRoot } from '../../../scripts/repo.ts'
 
 /** Has a test of its own, which runs whole blocks. */
@@ -32,7 +32,7 @@ export class Machine {
     this.folder = mkdtempSync(join(tmpdir(), 'rollcall-guide-'))
     const programs = join(this.folder, 'bin')
     mkdirSync(programs)
-    const program = process.env.ROLLCALL_TEST_PROGRAM ?? join(repoRoot, 'packages/cli/bin/rollcall.js')
+    const program = process.env.ROLLCALL_TEST_PROGRAM ?? join(repoRoot, 'packages/command/cli/bin/rollcall.js')
     writeFileSync(join(programs, 'rollcall'), `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`, {
       mode: 0o755,
     })

@@ -4,7 +4,7 @@ import { execFile, spawn } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { Running } from '../../../packages/cli/test/command.ts'
+import { Running } from '../../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { canIsolate } from '../../clients/support/isolated.ts'
 import { freePortRange } from './free-port.ts'
@@ -40,7 +40,7 @@ export const assertFirstRun = async (folder: string): Promise<void> => {
       return JSON.parse(stdout).results[0]?.status === 'active'
     })
 
-    const readme = readFileSync(join(repoRoot, 'packages/client/README.md'), 'utf8')
+    const readme = readFileSync(join(repoRoot, 'packages/clients/client/README.md'), 'utf8')
     const [, example = ''] = /^```js\n(.*?)^```/ms.exec(readme) ?? []
     const program = example.replaceAll('@rollcall/client', 'rollcall/client').replace('http://127.0.0.1:8081', first)
     writeFileSync(join(folder, 'first.mjs'), `import 'rollcall/client/fetch'\n${program}`)

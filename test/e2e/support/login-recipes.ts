@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Desk } from '../../../packages/cli/test/command.ts'
+import type { Desk } from '../../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import type { NodeProcess } from './node-process.ts'
 

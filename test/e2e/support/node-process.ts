@@ -31,7 +31,8 @@ export const killWithThisProcess = (child: ChildProcess, signal: NodeJS.Signals 
 export { DEFAULT_ACCESS } from '@rollcall/testkit'
 
 export const ROLLCALL =
-  process.env.ROLLCALL_TEST_PROGRAM ?? fileURLToPath(new URL('../../../packages/cli/bin/rollcall.js', import.meta.url))
+  process.env.ROLLCALL_TEST_PROGRAM ??
+  fileURLToPath(new URL('../../../packages/command/cli/bin/rollcall.js', import.meta.url))
 
 /** Settings of `npm run cluster -- --fast` with a shorter retention time. */
 export const FAST: readonly string[] = [

@@ -1,7 +1,7 @@
 /** Runs programs with the sources of packages/python, in an environment that later runs use again. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { Running } from '../../../packages/cli/test/command.ts'
+import { Running } from '../../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { pypiProgram } from '../../pypi/install.ts'
 

@@ -1,7 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
-import { Running } from '../../../packages/cli/test/command.ts'
+import { Running } from '../../../packages/command/cli/test/command.ts'
 import { freePort } from './free-port.ts'
 import { killWithThisProcess } from './node-process.ts'
 

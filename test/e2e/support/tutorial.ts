@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Running } from '../../../packages/cli/test/command.ts'
+import { Running } from '../../../packages/command/cli/test/command.ts'
 import { repoRoot } from '../../../scripts/repo.ts'
 import { canIsolate } from '../../clients/support/isolated.ts'
 import { killWithThisProcess, ROLLCALL } from './node-process.ts'

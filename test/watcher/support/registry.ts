@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import { Desk } from '../../../packages/cli/test/command.ts'
+import { Desk } from '../../../packages/command/cli/test/command.ts'
 import { Cluster } from '../../e2e/support/node-process.ts'
 import { until } from '../../e2e/support/wait.ts'
 
