@@ -54,5 +54,5 @@ test('a rule without a test, an unknown id and a duplicate rule are reported', (
 test('compliance suites of the testkit can cite rules', () => {
   assert.ok(mayCite('packages/registry/core/test/step.test.ts'))
   assert.ok(mayCite('packages/registry/testkit/src/store-suite.ts'))
-  assert.ok(!mayCite('packages/registry/core/src/engine/step.ts'))
+  assert.ok(!mayCite('packages/registry/core/src/step.ts'))
 })

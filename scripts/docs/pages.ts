@@ -22,6 +22,6 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
   'docs/watcher-file.md': renderWatcherFile,
-  'packages/registry/search/src/storage/kernel-code.ts': renderKernel,
+  'packages/registry/search/src/kernel-code.ts': renderKernel,
   'packages/node/encoder/src/process/kernel-code.ts': renderEncoderKernel,
 }

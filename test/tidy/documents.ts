@@ -1,6 +1,6 @@
 /** Checks statements of the Markdown files about the repository. */
 
-import { ALERT_TYPES } from '../../packages/node/alerts/src/event-types.ts'
+import { ALERT_TYPES } from '../../packages/node/alerts/src/ledger/event-types.ts'
 import type { RepoFile } from '../../scripts/repo.ts'
 import { type Finding, isCode } from './finding.ts'
 

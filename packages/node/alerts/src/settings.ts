@@ -1,7 +1,7 @@
 /** Settings of alerts: the `alerts.*` settings. */
 
 import type { Setting } from '@rollcall/settings'
-import { ALERT_TYPES } from './event-types.ts'
+import { ALERT_TYPES } from './ledger/event-types.ts'
 import { FORMAT_NAMES } from './formats/formats.ts'
 import { SETTING_FORMATS } from './setting-formats.ts'
 

@@ -1,7 +1,7 @@
 /** The list, the alert and the uptime of a service say the same about its end. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { typeOf } from '../src/event-types.ts'
+import { typeOf } from '../src/ledger/event-types.ts'
 import { eventsOf, receiver, World } from './world.ts'
 
 const start = async (receivers) => {

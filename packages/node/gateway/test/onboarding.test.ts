@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test'
 import type { DeveloperView } from '@rollcall/core'
 import { type DeveloperId, developerIdOf, fail, ok, parseKey, utf8 } from '@rollcall/protocol'
 import { inlineVerifier } from '@rollcall/testkit'
-import { makeDeveloperKey } from '../src/zynd/developer-key.ts'
+import { makeDeveloperKey } from '../src/developer-key.ts'
 import { postJson, startGateway } from './support/harness.ts'
 import { WALL_MS } from './support/scripted-registry.ts'
 

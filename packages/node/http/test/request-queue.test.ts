@@ -7,7 +7,7 @@ import { ANONYMOUS } from '@rollcall/core'
 import { ManualClock } from '@rollcall/testkit'
 import { accepting, registration, startGateway, systemClock } from '../../gateway/test/support/harness.ts'
 import { nodeSigner } from '../../gateway/test/support/keys.ts'
-import { CALLER_HEADER, statementWriter } from '../src/access/forwarded-caller.ts'
+import { CALLER_HEADER, statementWriter } from '../src/callers/forwarded-caller.ts'
 import { type RequestKind, RequestQueue } from '../src/server/request-queue.ts'
 
 describe('the request queue', () => {

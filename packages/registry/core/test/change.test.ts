@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { changeLayout } from '../src/state/change.ts'
+import { changeLayout } from '../src/audit/change.ts'
 
 const stored = (detail) => changeLayout({ detail, actor: {} })[3]
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nodeIdOf } from '@rollcall/protocol'
-import { Members } from '../src/cluster/members.ts'
+import { Members } from '../src/state/members.ts'
 import { Cluster } from './support/cluster.ts'
 
 const [self, other] = [1, 2].map((byte) => nodeIdOf(new Uint8Array(32).fill(byte)))

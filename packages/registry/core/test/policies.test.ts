@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OPEN_SETTINGS, parsePolicySettings, policyChanges } from '@rollcall/protocol'
-import { effectivePolicy, Policies } from '../src/admission/policies.ts'
+import { effectivePolicy, Policies } from '../src/decisions/policies.ts'
 
 const settingsOf = (given) => parsePolicySettings(JSON.stringify(given))
 const issuer = (name, more) => ({ issuer: `https://${name}`, audiences: ['rollcall'], ...more })

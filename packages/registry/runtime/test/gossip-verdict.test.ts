@@ -5,7 +5,7 @@ import { nativeSigner } from '@rollcall/identity/node'
 import { type Delta, encodeTransitions, entryDelta, makeRecord, nodeIdOf, sealEnvelope } from '@rollcall/protocol'
 import { CountingMetrics, inlineVerifier, ManualClock, testMember } from '@rollcall/testkit'
 import { Gossip, type GossipInit } from '../src/replication/gossip/gossip.ts'
-import { SignatureVerifier } from '../src/replication/signature-verifier.ts'
+import { SignatureVerifier } from '../src/engine/signature-verifier.ts'
 import { Agent } from './support/agent.ts'
 import { SETTINGS } from './support/cluster.ts'
 

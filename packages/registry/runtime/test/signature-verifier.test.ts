@@ -14,7 +14,7 @@ import {
   type Verifier,
 } from '@rollcall/protocol'
 import { inlineVerifier } from '@rollcall/testkit'
-import { keysIn, SignatureVerifier } from '../src/replication/signature-verifier.ts'
+import { keysIn, SignatureVerifier } from '../src/engine/signature-verifier.ts'
 import { Agent } from './support/agent.ts'
 import { SETTINGS } from './support/cluster.ts'
 import { Developer } from './support/developer.ts'

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
 import * as fc from 'fast-check'
 import { VectorColumn } from '../src/meaning/vector-column.ts'
-import { type Kernel, newKernel } from '../src/storage/kernel.ts'
+import { type Kernel, newKernel } from '../src/kernel.ts'
 
 const SLOTS = 65_536
 const DIMENSIONS = 128

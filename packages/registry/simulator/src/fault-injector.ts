@@ -1,10 +1,10 @@
 /** Injects the faults of a plan. Each kind of fault has a separate random stream. */
 import type { MemoryDisk, SeededRandom } from '@rollcall/testkit'
-import { ByzantinePeer } from './byzantine/byzantine-peer.ts'
+import { ByzantinePeer } from './byzantine-peer.ts'
 import { EPISODES, type Episode, type EpisodeKind } from './faults.ts'
-import type { SimNode } from './node/sim-node.ts'
+import type { SimNode } from './world/sim-node.ts'
 import { between, pick, shuffled, waitMs } from './random.ts'
-import type { World } from './world.ts'
+import type { World } from './world/world.ts'
 
 /** Ends an episode. */
 type End = () => void

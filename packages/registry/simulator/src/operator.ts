@@ -1,7 +1,7 @@
 /** What an operator does for a cluster that cannot recover by itself, as "The node waits for a sync" in docs/runbooks.md says. */
 import { type NodeId, signDecision } from '@rollcall/protocol'
-import { LOST } from './node/sim-node.ts'
-import type { World } from './world.ts'
+import { LOST } from './world/sim-node.ts'
+import type { World } from './world/world.ts'
 
 /**
  * Returns the members that are gone for good, if no node has data. The nodes are right to wait for them, because such a member

@@ -1,6 +1,6 @@
 /** Version 2 of the API of Alertmanager. It knows states, so a recovery is the end of an alert and not one of its own. */
 
-import { isOpen, typeOf } from '../event-types.ts'
+import { isOpen, typeOf } from '../ledger/event-types.ts'
 import { byTime, type Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'

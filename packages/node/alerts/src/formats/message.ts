@@ -1,7 +1,7 @@
 /** What all formats share. */
 
 import { causeOf, maskControls } from '@rollcall/protocol'
-import { typeOf } from '../event-types.ts'
+import { typeOf } from '../ledger/event-types.ts'
 import type { PostRequest } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 

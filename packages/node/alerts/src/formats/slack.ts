@@ -1,7 +1,7 @@
 /** Incoming webhooks of Slack. Names are in blocks of plain text, in which Slack reads no markup, link or mention. */
 
 import { cutText } from '@rollcall/protocol'
-import { typeOf } from '../event-types.ts'
+import { typeOf } from '../ledger/event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
 import { byImportance, linkOf, type Message, sentenceOf, titleIn } from './message.ts'

@@ -1,7 +1,7 @@
 /** Standard Webhooks, with signatures of the version `v1`. */
 
 import { createHmac } from 'node:crypto'
-import { typeOf } from '../event-types.ts'
+import { typeOf } from '../ledger/event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Format, RenderContext } from './format.ts'
 import { byImportance, causeIn, iso, linkOf, type Message, type Rendered, sentenceOf } from './message.ts'

@@ -2,7 +2,7 @@
 
 import type { Clock } from '@rollcall/core'
 import { compareText } from '@rollcall/protocol'
-import { isOpen, KEY_PREFIX, typeOf } from '../event-types.ts'
+import { isOpen, KEY_PREFIX, typeOf } from './event-types.ts'
 import { type AlertEvent, type Delivery, keyOf, type MutePeriod, type Row, supersedes } from './rows.ts'
 
 /** Time for which an event is retried and its delivery remembered. */

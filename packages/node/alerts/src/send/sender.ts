@@ -1,7 +1,7 @@
 /** Delivers the messages of one receiver, one at a time, when it is this node's turn (W4). No receiver waits for another. */
 
 import { base16, type NodeId } from '@rollcall/protocol'
-import { typeOf } from '../event-types.ts'
+import { typeOf } from '../ledger/event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import type { Message, Rendered } from '../formats/message.ts'
 import { idOf } from '../ids.ts'

@@ -4,7 +4,7 @@
  */
 import type { BlockedService } from '@rollcall/module'
 import { compareText, parseServiceId } from '@rollcall/protocol'
-import { isOpen } from '../event-types.ts'
+import { isOpen } from '../ledger/event-types.ts'
 import type { AlertsInit } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { closing, type Description, recoveryMs, type Scene, type Verdict } from './finding.ts'

@@ -1,7 +1,7 @@
 /** Decides when an entity is down, and when it is up again (W1, W2). */
 
 import type { EntityId } from '@rollcall/protocol'
-import { isOpen } from '../event-types.ts'
+import { isOpen } from '../ledger/event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import type { Condition, Failing } from './conditions.ts'
 import { closing, describeEntity, type Finding, instancesIn, recoveryMs, type Scene, type Verdict } from './finding.ts'

@@ -8,7 +8,7 @@ import {
 } from '@rollcall/core'
 import { safeUrl } from '@rollcall/http'
 import { cutText, type EntityRecord, ID_LABEL, type ServiceId } from '@rollcall/protocol'
-import { isOpen, typeOf } from '../event-types.ts'
+import { isOpen, typeOf } from '../ledger/event-types.ts'
 import { sentenceOf } from '../formats/message.ts'
 import type { AlertsInit } from '../init.ts'
 import type { Ledger } from '../ledger/ledger.ts'

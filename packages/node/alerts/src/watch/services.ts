@@ -6,7 +6,7 @@
 import type { CatalogService } from '@rollcall/core'
 import { isBroken, type ServiceHealth } from '@rollcall/core'
 import type { EntityRecord, ServiceId, ServiceRecord, ServiceState } from '@rollcall/protocol'
-import { isOpen, PLANNED, typeOf } from '../event-types.ts'
+import { isOpen, PLANNED, typeOf } from '../ledger/event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { hasReturned, isNews, isReadmitted } from './entities.ts'
 import {

@@ -1,6 +1,6 @@
 /** Decides when a watcher is down. A planned stop counts too, because nobody observes its entries afterwards (W1). */
 import { cutText, type EntityId, LIMITS } from '@rollcall/protocol'
-import { isOpen } from '../event-types.ts'
+import { isOpen } from '../ledger/event-types.ts'
 import { closing, NAME_CHARS_MAX, ownership, type Scene, type Verdict } from './finding.ts'
 
 export const judgeWatcher = (scene: Scene, id: EntityId): Verdict => {

@@ -4,7 +4,7 @@ import { jsonAnswer } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { fail, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { DATACENTER } from './entry.ts'
+import { DATACENTER } from '../instances/consul-entry.ts'
 
 const AgentSchema = Type.Object({ Config: Type.Object({ Datacenter: Type.String(), NodeName: Type.String() }) })
 

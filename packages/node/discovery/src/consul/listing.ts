@@ -6,7 +6,7 @@ import { endpointOf } from '../instances/address.ts'
 import type { Service, ServiceCatalog } from '../instances/catalog.ts'
 import { isOwnGroup } from '../instances/groups.ts'
 import { isIdLabel, tagsOf } from '../instances/labels.ts'
-import { type CheckState, nodeEntry, type Shown } from './entry.ts'
+import { type CheckState, nodeEntry, type Shown } from '../instances/consul-entry.ts'
 
 /** Tags listed per service. */
 const TAGS_MAX = 1_000

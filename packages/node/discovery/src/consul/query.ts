@@ -5,7 +5,7 @@ import { Type } from '@sinclair/typebox'
 import type { ServiceCatalog } from '../instances/catalog.ts'
 import { labelOfName } from '../instances/labels.ts'
 import { repeated } from '../selection.ts'
-import { DATACENTER } from './entry.ts'
+import { DATACENTER } from '../instances/consul-entry.ts'
 import { type Filter, parseFilter } from './filter.ts'
 
 const WAIT_DEFAULT_MS = 300_000

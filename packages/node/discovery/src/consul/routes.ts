@@ -18,7 +18,7 @@ import { ALL_INSTANCES, ALL_SERVICES, type ServiceCatalog } from '../instances/c
 import type { InstanceIndex } from '../instances/instance-index.ts'
 import { SELECTION, selectorIn, selectsAll } from '../selection.ts'
 import type { BlockingQueries } from './blocking-queries.ts'
-import { catalogEntry, checkEntry, healthEntry, type Shown } from './entry.ts'
+import { catalogEntry, checkEntry, healthEntry, type Shown } from '../instances/consul-entry.ts'
 import { type Filter, SELECTORS } from './filter.ts'
 import { type Accepts, allInstances, instancesOf, nodesOf, servicesOf } from './listing.ts'
 import { COMMON, filterOf, NOT_APPLIED, PASSING, serviceAskedFor } from './query.ts'

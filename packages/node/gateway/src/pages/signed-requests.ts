@@ -17,7 +17,7 @@ import {
   type OperationKind,
 } from '@rollcall/protocol'
 import { type TObject, type TProperties, Type } from '@sinclair/typebox'
-import { makeDeveloperKey } from '../zynd/developer-key.ts'
+import { makeDeveloperKey } from '../developer-key.ts'
 
 const text = (maxLength: number, description?: string) =>
   Type.String({ maxLength, ...(description === undefined ? {} : { description }) })

@@ -15,7 +15,7 @@ import { withRegistrationLimits } from '../api/write-limits.ts'
 import type { GatewayContext } from '../context.ts'
 import { assetRoute, loadAsset } from '../pages/asset.ts'
 import { type Call, type Route, route } from '../route.ts'
-import { type DeveloperKey, makeDeveloperKey, sealKey } from './developer-key.ts'
+import { type DeveloperKey, makeDeveloperKey, sealKey } from '../developer-key.ts'
 import { callbackUrl, type OnboardingRequest, onboardingQuery } from './onboarding-request.ts'
 import { registerDeveloper } from './register-developer.ts'
 

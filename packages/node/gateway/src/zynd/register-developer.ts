@@ -5,7 +5,7 @@
 import type { DeveloperView, RequestContext } from '@rollcall/core'
 import { canonicalJson, formatKey, type Operation, type Result, utf8 } from '@rollcall/protocol'
 import type { GatewayContext } from '../context.ts'
-import type { DeveloperKey } from './developer-key.ts'
+import type { DeveloperKey } from '../developer-key.ts'
 
 export const registerDeveloper = (
   { registry }: GatewayContext,

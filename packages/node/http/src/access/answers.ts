@@ -5,12 +5,12 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { bodyText } from '../server/body.ts'
-import { sendFailure } from '../server/errors.ts'
+import { sendFailure } from '../answers/errors.ts'
 import { challengeOf } from './challenge.ts'
 import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
-import { servicePathOf } from './login.ts'
-import { registrationDenial } from './read-access.ts'
+import { servicePathOf } from '../callers/login.ts'
+import { registrationDenial } from '../callers/read-access.ts'
 
 /** Lets `rollcall status` name a program that has not got its token yet. Returns the failure. */
 export const noteRefusal = (

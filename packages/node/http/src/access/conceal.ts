@@ -1,6 +1,6 @@
 /** Removes other entities from the answer to a caller that may write or read its own entry, and read nothing else (P2). */
 import { fail, isJsonObject, ok, type Result } from '@rollcall/protocol'
-import { reasonText } from '../server/errors.ts'
+import { reasonText } from '../answers/errors.ts'
 
 const ID = /zns:(?:[a-z]+:)?[0-9a-f]{32}/g
 /** Replaces a failure whose message describes the holder. */

@@ -8,8 +8,8 @@ import type { HttpContext } from '../context.ts'
 import { denialOf } from '../routing/access.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { bodyText } from '../server/body.ts'
-import { type Caller, senderAddress } from './caller.ts'
-import { urlTokenDenial } from './url-token.ts'
+import { type Caller, senderAddress } from '../callers/caller.ts'
+import { urlTokenDenial } from '../callers/url-token.ts'
 
 export interface Arrival {
   readonly raw: IncomingMessage

@@ -1,7 +1,7 @@
 /** Selects the headers that an edge node passes on. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { KEY_PROOF_HEADER, OPERATOR_PROOF_HEADER, WINDOW_HEADER } from '@rollcall/protocol'
-import { CALLER_HEADER } from '../access/forwarded-caller.ts'
+import { CALLER_HEADER } from '../callers/forwarded-caller.ts'
 
 /** Marks passed requests (RFC 9110 §7.6.3), so that two edge nodes cannot pass one in circles. */
 export const VIA = '1.1 rollcall-edge'

@@ -8,7 +8,7 @@ import { allows } from '@rollcall/core'
 import { CONTENTS_MEDIA_TYPE, fail, fromSavedUtf8, LIMITS } from '@rollcall/protocol'
 import type { FastifyBodyParser, FastifyInstance, FastifyRequest } from 'fastify'
 import { BodyBudget, FREE_BYTES, heapOf, leastHeapOf } from './body-budget.ts'
-import { FailureError } from './errors.ts'
+import { FailureError } from '../answers/errors.ts'
 import { callerKeyOf } from './receive.ts'
 
 const NO_ROOM = fail('overloaded', 'this node holds too many large requests at once; the request was not executed')

@@ -1,7 +1,7 @@
 /** Responds to unmatched requests: 405 with `Allow` if the path supports other methods, else 404. */
 import { cutText, fail, withoutTokens } from '@rollcall/protocol'
 import type { FastifyInstance, RouteOptions } from 'fastify'
-import { sendFailure } from './errors.ts'
+import { sendFailure } from '../answers/errors.ts'
 
 export const handleUnknownRoutes = (app: FastifyInstance): void => {
   /** The methods of each path, by its pattern. */

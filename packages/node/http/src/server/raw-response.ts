@@ -2,7 +2,7 @@
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { type CallFailure, ERRORS, type Failure } from '@rollcall/protocol'
-import { errorBody, retryAfterSeconds } from './errors.ts'
+import { errorBody, retryAfterSeconds } from '../answers/errors.ts'
 import { listenForErrors } from './socket-errors.ts'
 
 export interface RawResponse {

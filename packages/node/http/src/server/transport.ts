@@ -1,6 +1,6 @@
 /** Parts that handle connections and requests before they reach a route or socket. */
-import type { Caller } from '../access/caller.ts'
-import { statementReader } from '../access/forwarded-caller.ts'
+import type { Caller } from '../callers/caller.ts'
+import { statementReader } from '../callers/forwarded-caller.ts'
 import type { HttpContext } from '../context.ts'
 import type { TlsSource } from './https-server.ts'
 import { overloadWarning } from './overload-warning.ts'

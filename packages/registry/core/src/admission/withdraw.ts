@@ -3,7 +3,7 @@
  * clock rejected it.
  */
 import { type Entry, formatOf, type Operation, timedOperation } from '@rollcall/protocol'
-import { completeEntry } from '../contents/complete.ts'
+import { completeEntry } from '../state/complete-contents.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
 import { beatOfUse, initialLiveness, newestMs } from '../liveness/rules.ts'

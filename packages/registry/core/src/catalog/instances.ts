@@ -9,10 +9,10 @@ import {
   recordIn,
 } from '@rollcall/protocol'
 import { beatOfUse } from '../liveness/rules.ts'
-import type { Instance } from '../ports/registry/catalog.ts'
+import type { Instance } from '../api/catalog.ts'
 import type { RegistryState } from '../state/state.ts'
 import { endMsOf, entityHealth, isWatcherPresent } from './entity-health.ts'
-import type { Watch } from './watch-index.ts'
+import type { Watch } from '../services/watch-index.ts'
 
 /** The verdict of one entity. */
 interface Seen {

@@ -1,5 +1,5 @@
 /** Decides to which entities callers are sent. Every surface asks here, after it has applied its own filters (U1, H2). */
-import type { EntityView } from '../ports/registry/entities.ts'
+import type { EntityView } from '../api/entities.ts'
 
 /** Entities in the JSON of the API fit this too. They have their state as a text in place of `isFailing`. */
 type Routable = Pick<EntityView, 'status' | 'suspect' | 'isFailing' | 'isOverruled' | 'coObservers'> &

@@ -1,7 +1,7 @@
 /** Derives the health of a service from its instances (H5). */
 import { causeOf, INSTANCE_STATES, type InstanceState, type ServiceState } from '@rollcall/protocol'
-import type { Instance, ServiceHealth } from '../ports/registry/catalog.ts'
-import type { ServiceSummary } from '../ports/registry/history.ts'
+import type { Instance, ServiceHealth } from '../api/catalog.ts'
+import type { ServiceSummary } from '../api/history.ts'
 
 /** Time after which lists fold a stopped service away. */
 const IDLE_MS = 86_400_000

@@ -3,7 +3,7 @@
  * in the same way, so the old side stops serving at the moment at which the new one can begin (C10f, C10g).
  */
 import type { RegistryState } from '../state/state.ts'
-import type { Member } from './members.ts'
+import type { Member } from '../state/members.ts'
 
 /** One node is never enough, because its operator could otherwise stop a cluster of two. */
 const isEnough = (onNewSide: number, others: readonly Member[]): boolean =>

@@ -22,9 +22,9 @@ import type {
   SuspicionReason,
   TransitionKind,
   TransitionReason,
-} from '../ports/registry/index.ts'
+} from '../api/index.ts'
 import type { StoreOp } from '../ports/store.ts'
-import type { AuditLink } from '../state/audit.ts'
+import type { AuditLink } from '../audit/chain.ts'
 import type { Token } from './events.ts'
 
 export interface Effects {

@@ -14,7 +14,7 @@ import type {
   SignedDecision,
   SignedRule,
 } from '@rollcall/protocol'
-import type { Change } from '../state/change.ts'
+import type { Change } from '../audit/change.ts'
 
 /** Identifies the caller that waits for the outcome of an event. The answer returns it. */
 export type Token = unknown

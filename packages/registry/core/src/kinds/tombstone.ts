@@ -1,5 +1,5 @@
 import { type EntityId, isDeveloperId, isServiceId, type Tombstone } from '@rollcall/protocol'
-import type { TransitionKind } from '../ports/registry/index.ts'
+import type { TransitionKind } from '../api/index.ts'
 import type { EntryRules } from './entry-rules.ts'
 
 export const tombstoneRules: EntryRules<Tombstone> = {

@@ -11,7 +11,7 @@ import {
   type JsonObject,
   type NodeId,
 } from '@rollcall/protocol'
-import { type CoreSettings, leaseMs, renewalPeriodMs } from '../state/settings.ts'
+import { type CoreSettings, leaseMs, renewalPeriodMs } from '../settings.ts'
 import { KeptBeat, keepBeat } from './kept-beat.ts'
 
 /** Heartbeat state of one entity on this node. Tombstones and developers have only `active` and `silenceMs`. */

@@ -4,7 +4,7 @@
  */
 import { type Entry, slugOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
-import { isImplied } from '../catalog/implied.ts'
+import { isImplied } from './implied.ts'
 import { type Claimant, compareClaims, earliest } from './claims.ts'
 
 export interface Contest {

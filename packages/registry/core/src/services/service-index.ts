@@ -7,8 +7,8 @@ import {
   type ServiceId,
   type ServiceRecord,
 } from '@rollcall/protocol'
-import { ImpliedServices } from '../catalog/implied.ts'
-import { WatchIndex } from '../catalog/watch-index.ts'
+import { ImpliedServices } from './implied.ts'
+import { WatchIndex } from './watch-index.ts'
 import { TimeBuckets } from '../liveness/time-buckets.ts'
 import { BareNames } from './bare-names.ts'
 

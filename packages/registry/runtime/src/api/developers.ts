@@ -13,8 +13,8 @@ import {
 import { LruMap } from '@rollcall/utils'
 import type { DormantStore } from '../engine/dormant-store.ts'
 import type { Fetcher } from '../replication/fetcher.ts'
-import type { SignatureVerifier } from '../replication/signature-verifier.ts'
-import type { Directory } from './directory.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
+import type { Directory } from '../catalog/directory.ts'
 import type { EngineClient, Written } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 

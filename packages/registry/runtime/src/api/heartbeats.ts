@@ -12,7 +12,7 @@ import type {
 } from '@rollcall/core'
 import { type Beat, type BeatOutcome, beatCheck, type EntityId, recordIn, type Status } from '@rollcall/protocol'
 import type { Fetcher } from '../replication/fetcher.ts'
-import type { SignatureVerifier } from '../replication/signature-verifier.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 import type { EngineClient } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 import { type RejectedBeats, skewRejection, unsignedRejection } from './rejected-beats.ts'

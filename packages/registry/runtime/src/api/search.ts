@@ -29,7 +29,7 @@ import type { ClusterHealth } from '../problems/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Filters } from '../search/filters.ts'
 import type { Projection } from '../search/projection.ts'
-import type { Directory } from './directory.ts'
+import type { Directory } from '../catalog/directory.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
 

@@ -22,7 +22,7 @@ import {
   serviceNameOf,
   slugOf,
 } from '@rollcall/protocol'
-import type { Directory } from '../api/directory.ts'
+import type { Directory } from './directory.ts'
 import { headOf } from './members.ts'
 
 export interface Meaning {

@@ -25,7 +25,7 @@ import {
   readAuditHead,
   utf8,
 } from '@rollcall/protocol'
-import type { SignatureVerifier } from '../replication/signature-verifier.ts'
+import type { SignatureVerifier } from './signature-verifier.ts'
 import { KeptHeads } from './kept-heads.ts'
 
 export interface AuditChainInit {

@@ -25,7 +25,7 @@ import {
 } from '@rollcall/protocol'
 import { inTime } from '../engine/in-time.ts'
 import type { QueueSelection } from '../engine/inbox.ts'
-import type { SignatureVerifier } from './signature-verifier.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 
 export interface DecisionExchangeInit {
   readonly state: RegistryState

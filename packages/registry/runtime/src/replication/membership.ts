@@ -1,7 +1,7 @@
 import type { Decisions } from '@rollcall/core'
 import { certificateCheck, certificateTimeMs, equalBytes, LIMITS, type NodeId } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import type { SignatureVerifier } from './signature-verifier.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 
 /** Members of the cluster: nodes with a certificate of the cluster key (C1) that the operator did not remove (C3). */
 export class Membership {

@@ -33,7 +33,7 @@ import {
 } from '@rollcall/protocol'
 import type { QueueSelection } from '../engine/inbox.ts'
 import { CONFIRM_MS } from './confirmations.ts'
-import type { SignatureVerifier } from './signature-verifier.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 import { decodeSync, encodeSync, type SyncMessage } from './sync/messages.ts'
 
 export interface RuleSyncInit {

@@ -17,7 +17,7 @@ import {
 import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
 import type { Membership } from './membership.ts'
-import type { SignatureVerifier } from './signature-verifier.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 
 export interface StatusInit {
   readonly state: RegistryState

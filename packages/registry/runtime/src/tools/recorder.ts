@@ -29,7 +29,7 @@ import {
   toolsMeaningOf,
   toolsSetAtMs,
 } from '@rollcall/protocol'
-import type { Directory } from '../api/directory.ts'
+import type { Directory } from '../catalog/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
 import { headOf, memberIdsOf } from '../catalog/members.ts'
 import { RemovedServers } from './removed-servers.ts'

@@ -1,4 +1,4 @@
-import type { Kernel } from '../storage/kernel.ts'
+import type { Kernel } from '../kernel.ts'
 import { DIMENSIONS } from './word-vectors.ts'
 
 /**

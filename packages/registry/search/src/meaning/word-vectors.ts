@@ -2,7 +2,7 @@
  * Vectors of texts, made from a table of word pieces: the scaled sum over the pieces, normalized. Texts that mean the same
  * have a large dot product though they share no word. Needs no model and gives the same numbers on every node.
  */
-import { newPieceAdder, type PieceAdder } from '../storage/kernel.ts'
+import { newPieceAdder, type PieceAdder } from '../kernel.ts'
 import { stem } from '../text/stem.ts'
 import { splitCamelCase } from '../text/tokenizer.ts'
 import { readTable } from './table.ts'

@@ -9,7 +9,7 @@
  * so every posting must be read anyway.
  */
 import type { ServiceId } from '@rollcall/protocol'
-import { SKILL_FIELDS } from '../ranking/fields.ts'
+import { SKILL_FIELDS } from '../text/fields.ts'
 import type { Place, Ranking } from '../ranking/ranking.ts'
 import { leastWords, relevance, type Yardstick } from '../ranking/relevance.ts'
 import { placed } from '../ranking/score.ts'
@@ -20,7 +20,7 @@ import { INSTANCE, SUSPECT } from '../storage/flags.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
 import type { Shard } from '../storage/shard.ts'
 import { impactOfPayload } from '../text/terms.ts'
-import type { Filter, Plan, WeightedTerm } from './plan.ts'
+import type { Filter, Plan, WeightedTerm } from '../storage/plan.ts'
 
 /** Slots after which the ranking's floor is read again. It spares most later matches the ranking. */
 const BLOCK_SLOTS = 4096

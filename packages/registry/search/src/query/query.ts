@@ -1,6 +1,6 @@
 import type { EntityId, SearchEvidence, SearchRequest, SearchStatistics, ServiceId } from '@rollcall/protocol'
 import type { CreatedMs } from '../ranking/services.ts'
-import type { MatchedTool } from '../tools/reading.ts'
+import type { MatchedTool } from '../storage/tool-reading.ts'
 
 export interface SearchQuery extends Omit<SearchRequest, 'service'> {
   /** Matches the instances of this service. */

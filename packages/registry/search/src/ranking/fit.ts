@@ -1,6 +1,6 @@
 /** Decides whether anything fits a query. Scores cannot, because they are relative to the best document, however bad it is. */
 import { EQUAL } from '../meaning/word-vectors.ts'
-import { IMPACT_MAX } from './fields.ts'
+import { IMPACT_MAX } from '../text/fields.ts'
 import { wordWeight } from './score.ts'
 
 /** The greatest values of any document that passes the filters. */

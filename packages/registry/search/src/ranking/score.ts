@@ -1,5 +1,5 @@
 /** Scores are integers, because sums of fractions depend on their order, and nodes with the same documents must agree (F1). */
-import { IMPACT_MAX } from './fields.ts'
+import { IMPACT_MAX } from '../text/fields.ts'
 import { RELEVANCE_MAX } from './relevance.ts'
 import { STANDING_MAX } from './standing.ts'
 

@@ -3,7 +3,7 @@
  * nearer.
  */
 import { EQUAL } from '../meaning/word-vectors.ts'
-import { IMPACT_MAX, impactOf, type Weighting } from './fields.ts'
+import { IMPACT_MAX, impactOf, type Weighting } from '../text/fields.ts'
 
 export const TOOL_NAME: Weighting = { weight: 2, typicalWords: 3 }
 /** Also the title. */

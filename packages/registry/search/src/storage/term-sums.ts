@@ -1,4 +1,4 @@
-import { type Field, impactOf, occurrenceWeight } from '../ranking/fields.ts'
+import { type Field, impactOf, occurrenceWeight } from '../text/fields.ts'
 import { FIELD_BITS, packPayload } from '../text/terms.ts'
 
 const CAPACITY_MIN = 64

@@ -5,7 +5,7 @@
 import { foldText, foldVersion, isLabelKey, type Label } from '@rollcall/protocol'
 import type { SearchDocument } from '../document.ts'
 import { TAGS_MAX } from '../limits.ts'
-import { FIELDS } from '../ranking/fields.ts'
+import { FIELDS } from './fields.ts'
 import { stem } from './stem.ts'
 import { eachDocumentToken, fold, foldLabel, queryTokens, splitCamelCase } from './tokenizer.ts'
 

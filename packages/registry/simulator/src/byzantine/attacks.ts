@@ -29,7 +29,7 @@ import {
   tombstoneFields,
 } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import type { SubmittedRequest } from '../ledger.ts'
+import type { SubmittedRequest } from '../world/ledger.ts'
 import type { SentMessage } from '../network/sim-network.ts'
 import { pick } from '../random.ts'
 import { deltasOf, type GossipArchive } from './gossip-archive.ts'

@@ -1,7 +1,7 @@
 import { type AuditHead, breakOf, GENESIS, readLinkRow } from '@rollcall/core'
 import { equalBytes } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Checks that the audit chain on every disk is unbroken and that its head equals the one in memory. */

@@ -1,5 +1,5 @@
 import { LIMITS } from '@rollcall/protocol'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Checks the size of the inbox, the member table and the list of early silences. */

@@ -1,5 +1,5 @@
-import type { Watcher } from '../node/watch.ts'
-import type { World } from '../world.ts'
+import type { Watcher } from '../world/watch.ts'
+import type { World } from '../world/world.ts'
 
 /**
  * Verifies one invariant of the simulated cluster. A checker receives events (`Watcher`), inspects the state at intervals and

@@ -1,8 +1,8 @@
 import type { EffectivePolicy } from '@rollcall/core'
 import type { PolicySettings } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import type { PolicyApplication } from '../workload/policy-workload.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Returns what a node permits although this policy does not. It uses none of the code that merges policies. */

@@ -1,10 +1,10 @@
 import { newestOperationMs, type RegistryState, standing } from '@rollcall/core'
 import { base16, type Entry, entryBytes } from '@rollcall/protocol'
 import type { Runtime } from '@rollcall/runtime'
-import { allDormantOn, entryOn } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
+import { allDormantOn, entryOn } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import { HANDLES, NAMES } from '../workload/developer-workload.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 import { isAhead, isPurgedAhead } from './no-resurrection.ts'
 

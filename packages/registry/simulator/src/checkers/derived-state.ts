@@ -20,9 +20,9 @@ import {
   equalBytes,
   recordIn,
 } from '@rollcall/protocol'
-import { allDormantOn } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { allDormantOn } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Recomputes derived state (digest, counts, names, leases) from the entries and compares it, on one node per interval. */

@@ -1,7 +1,7 @@
 import { type RegistryEvent, sameRegistration } from '@rollcall/core'
 import type { EntityId, Entry } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Maximum delay after the threshold until the home node shows a silent entity as inactive (L5). */

@@ -1,7 +1,7 @@
 import type { SignedChild } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import type { Family, TokenRevocation } from '../workload/token-workload.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 const accepts = ({ runtime }: SimNode, { id, grant }: SignedChild): boolean => {

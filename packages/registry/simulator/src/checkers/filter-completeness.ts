@@ -1,7 +1,7 @@
 import type { Runtime } from '@rollcall/runtime'
 import { documentTerms } from '@rollcall/search'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 const MOMENT_MS = 10

@@ -1,5 +1,5 @@
 import { recordIn } from '@rollcall/protocol'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Checks the status of every entity on every node after the recovery phase. */

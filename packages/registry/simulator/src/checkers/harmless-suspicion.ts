@@ -7,8 +7,8 @@ import {
   routable,
 } from '@rollcall/core'
 import { type EntityId, recordIn } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /**

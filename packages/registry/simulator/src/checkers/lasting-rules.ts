@@ -1,7 +1,7 @@
 import { setsRule, storedKeyOf } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import { DISABLES, type RuleChange } from '../workload/rule-workload.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Checks that all nodes end with the same rules, and that only a change which has seen a disable ends it. */

@@ -1,7 +1,7 @@
 import { leaseMs } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Tolerance for the end of a lease: one second, plus late ticks. */

@@ -1,7 +1,7 @@
 import { type RegistryEvent, renewalPeriodMs, sameRegistration } from '@rollcall/core'
 import type { EntityId, Entry, Status } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Uninterrupted series of beats accepted by one process. */

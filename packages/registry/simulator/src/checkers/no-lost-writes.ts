@@ -1,7 +1,7 @@
-import { type Acknowledged, contains, isAfter } from '../ledger.ts'
-import { entryOn, entryOnDisk } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { type Acknowledged, contains, isAfter } from '../world/ledger.ts'
+import { entryOn, entryOnDisk } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 import { isPurgedAhead } from './no-resurrection.ts'
 

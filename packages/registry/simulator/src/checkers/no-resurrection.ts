@@ -1,8 +1,8 @@
 import { compareStandings, newestOperationMs } from '@rollcall/core'
 import { type EntityId, type Entry, isDeregistration } from '@rollcall/protocol'
-import { dormantOn, entryOnDisk } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { dormantOn, entryOnDisk } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /**

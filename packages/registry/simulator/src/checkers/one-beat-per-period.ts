@@ -1,8 +1,8 @@
 import { type RegistryEvent, renewalPeriodMs, type Topic } from '@rollcall/core'
 import type { EntityId } from '@rollcall/protocol'
 import { deltasOf } from '../byzantine/gossip-archive.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** One renewal, and one correction of a false silence or goodbye (L8). */

@@ -1,4 +1,4 @@
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Compares the counted outcomes with the beats that reached each node. Beats lost in a crash may be uncounted. */

@@ -1,8 +1,8 @@
 import { merge, readBeatRow, type Topic } from '@rollcall/core'
 import { type BeatDelta, decodeTransitions, openEnvelope, recordIn, utf8 } from '@rollcall/protocol'
-import { entryOnDisk } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { entryOnDisk } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Checks that the store contains a transition, or one that supersedes it, before the node publishes it. */

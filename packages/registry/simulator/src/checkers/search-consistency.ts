@@ -1,8 +1,8 @@
 import type { RegistryState } from '@rollcall/core'
 import { type EntityId, type EntityRecord, recordIn } from '@rollcall/protocol'
-import type { SimNode } from '../node/sim-node.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import { WORDS } from '../workload/words.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Compares search results with a scan of all records, on one node per interval. */

@@ -1,7 +1,7 @@
-import type { Acknowledged } from '../ledger.ts'
-import { lacks } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import type { Acknowledged } from '../world/ledger.ts'
+import { lacks } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 const AGE_MS = 30_000

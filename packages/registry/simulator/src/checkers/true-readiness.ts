@@ -1,8 +1,8 @@
 import { newestOperationMs } from '@rollcall/core'
 import type { Entry, NodeId } from '@rollcall/protocol'
-import { lacks } from '../node/entries.ts'
-import type { SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { lacks } from '../world/entries.ts'
+import type { SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 
 /** Time after which a restarted node no longer waits for peers that it cannot sync with (S4c). */

@@ -5,9 +5,9 @@
 import { equalBytes } from '@rollcall/protocol'
 import { SeededRandom } from '@rollcall/testkit'
 import { NO_FAULTS } from '../faults.ts'
-import type { SimNode } from '../node/sim-node.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import { drawPlan } from '../plan.ts'
-import { World } from '../world.ts'
+import { World } from '../world/world.ts'
 import { changeSide, kindOfChange } from './changes.ts'
 import { Population } from './population.ts'
 

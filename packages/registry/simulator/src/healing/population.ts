@@ -4,7 +4,7 @@ import { entryDelta, makeRecord } from '@rollcall/protocol'
 import { MemoryDisk, SeededRandom } from '@rollcall/testkit'
 import { Agent } from '../workload/agent.ts'
 import { drawWords } from '../workload/words.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 const DAY_MS = 24 * 3_600_000
 /** The entities were registered a week ago, within one day. */

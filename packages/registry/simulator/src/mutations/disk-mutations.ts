@@ -1,7 +1,7 @@
 /** Bugs between a node and its disk. */
 import type { Store } from '@rollcall/core'
 import { NO_FAULTS } from '../faults.ts'
-import type { Mutation } from './mutation.ts'
+import type { Mutation } from '../world/mutation.ts'
 
 const wrap = (store: Store, write: Store['write']): Store => ({
   open: () => store.open(),

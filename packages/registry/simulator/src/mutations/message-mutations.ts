@@ -2,7 +2,7 @@
 import { type Mesh, MeshError, type MeshHandlers } from '@rollcall/core'
 import { decodeReport, encodeReport } from '@rollcall/protocol'
 import { NO_FAULTS } from '../faults.ts'
-import type { Mutation } from './mutation.ts'
+import type { Mutation } from '../world/mutation.ts'
 
 const wrap = (mesh: Mesh, changes: Partial<Mesh>): Mesh => ({
   nodeId: mesh.nodeId,

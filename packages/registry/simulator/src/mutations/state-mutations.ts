@@ -5,7 +5,7 @@ import { decodeChild, makeRecord, operationsOf } from '@rollcall/protocol'
 import { NO_FAULTS } from '../faults.ts'
 import { CONTESTED_RULES } from '../workload/rule-workload.ts'
 import { CONTESTED_TOKENS } from '../workload/token-workload.ts'
-import type { Mutation } from './mutation.ts'
+import type { Mutation } from '../world/mutation.ts'
 
 export const omittedUpdate: Mutation = {
   name: 'omitted update',

@@ -2,7 +2,7 @@
 import type { EntityId, Operation } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { pick, waitMs } from '../random.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Developer } from './developer.ts'
 import { type SubmitOutcome, submitAndRecord } from './submit.ts'
 

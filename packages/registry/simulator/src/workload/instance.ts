@@ -5,8 +5,8 @@
 import type { Session } from '@rollcall/core'
 import type { Beat, BeatOutcome, Status } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import { LOST, type SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { LOST, type SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 import type { Agent } from './agent.ts'
 
 const BACKOFF_MIN_MS = 1_000

@@ -7,9 +7,9 @@ import {
   signDecision,
 } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import { LOST, type SimNode } from '../node/sim-node.ts'
+import { LOST, type SimNode } from '../world/sim-node.ts'
 import { pick, waitMs } from '../random.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export interface PolicyApplication {
   readonly id: string

@@ -4,10 +4,10 @@ import type { RulePlan } from '@rollcall/core'
 import { type Disable, endRule, ok, type Result, ruleOf, setRule } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { NO_FAULTS } from '../faults.ts'
-import { LOST, type SimNode } from '../node/sim-node.ts'
+import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { PlanOptions } from '../plan.ts'
 import { pick, waitMs } from '../random.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export interface RuleChange {
   readonly rule: Disable

@@ -1,9 +1,9 @@
 /** Submits operations to nodes, as HTTP requests do. */
 import type { DeveloperView, EntityView } from '@rollcall/core'
 import { type EntityId, type Entry, isDeveloperId, type Operation, ok, type Result } from '@rollcall/protocol'
-import { entryOn } from '../node/entries.ts'
-import { LOST, type Lost, type SimNode } from '../node/sim-node.ts'
-import type { World } from '../world.ts'
+import { entryOn } from '../world/entries.ts'
+import { LOST, type Lost, type SimNode } from '../world/sim-node.ts'
+import type { World } from '../world/world.ts'
 
 /** `unknown`: the node crashed or timed out, so the operation may or may not have been applied. */
 export type SubmitOutcome = 'ok' | 'unknown' | 'rejected'

@@ -16,10 +16,10 @@ import {
 } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { NO_FAULTS } from '../faults.ts'
-import { LOST, type SimNode } from '../node/sim-node.ts'
+import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { PlanOptions } from '../plan.ts'
 import { pick, waitMs } from '../random.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** A parent, and all that was asked for it at any node. */
 export interface Family {

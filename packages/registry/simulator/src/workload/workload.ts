@@ -1,7 +1,7 @@
 import type { Signer } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { pick } from '../random.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { Agent } from './agent.ts'
 import { AgentWorkload } from './agent-workload.ts'
 import { Developer } from './developer.ts'

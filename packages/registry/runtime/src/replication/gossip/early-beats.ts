@@ -5,7 +5,7 @@
 import type { Clock, RegistryInput, RegistryState } from '@rollcall/core'
 import { type BeatDelta, type EntityId, type NodeId, recordIn } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import type { SignatureVerifier } from '../signature-verifier.ts'
+import type { SignatureVerifier } from '../../engine/signature-verifier.ts'
 
 export interface EarlyBeatsInit {
   readonly state: RegistryState

@@ -4,7 +4,7 @@ import type { Delta, NodeId } from '@rollcall/protocol'
 import type { FairQueue } from '../../engine/fair-queue.ts'
 import type { QueueSelection } from '../../engine/inbox.ts'
 import { type ContentExchange, namesContents } from '../content-exchange.ts'
-import { keysIn, type SignatureVerifier } from '../signature-verifier.ts'
+import { keysIn, type SignatureVerifier } from '../../engine/signature-verifier.ts'
 import { slices } from './batches.ts'
 
 export interface IntakeInit {
