@@ -1,6 +1,7 @@
 import type { Host } from '@rollcall/module'
 import type { Label } from '@rollcall/protocol'
 import type { FormatName } from './formats/formats.ts'
+import type { Rendered } from './formats/message.ts'
 import type { METRICS } from './metrics.ts'
 import type { ALERT_SETTINGS } from './settings.ts'
 
@@ -28,10 +29,8 @@ export interface ReceiverSettings {
 /** Sends JSON by HTTP and follows no redirect. Never rejects. */
 export type Post = (request: PostRequest) => Promise<PostAnswer>
 
-export interface PostRequest {
+export interface PostRequest extends Rendered {
   readonly url: string
-  readonly headers: Readonly<Record<string, string>>
-  readonly body: string
   readonly signal: AbortSignal
 }
 

@@ -1,8 +1,8 @@
 /** Settings of alerts: the `alerts.*` settings. */
 
 import type { Setting } from '@rollcall/settings'
-import { ALERT_TYPES } from './ledger/event-types.ts'
 import { FORMAT_NAMES } from './formats/formats.ts'
+import { ALERT_TYPES } from './ledger/event-types.ts'
 import { SETTING_FORMATS } from './setting-formats.ts'
 
 const FORMAT = { kind: 'choice', default: 'auto', choices: ['auto', ...FORMAT_NAMES] } as const

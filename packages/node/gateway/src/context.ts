@@ -4,8 +4,8 @@ import type { Registry } from '@rollcall/core'
 import type { HttpContext } from '@rollcall/http'
 import type { CallsPort, Cards, Finder } from '@rollcall/module'
 import type { ActivityBus } from './activity/activity-bus.ts'
-import type { Lookup } from './lookup.ts'
 import type { HourlyCount } from './hourly-count.ts'
+import type { Lookup } from './lookup.ts'
 import type { GatewaySettings } from './settings.ts'
 
 export interface GatewayContext extends HttpContext {

@@ -2,13 +2,12 @@
 
 import type { Clock, Log, Metrics, Random, Registry } from '@rollcall/core'
 import type { Verifier } from '@rollcall/protocol'
-import type { NodeConfig } from '@rollcall/settings'
 import { TokenBuckets } from '@rollcall/utils'
 import type { Authenticator } from './callers/authenticator.ts'
 import type { Login } from './callers/login.ts'
 import { ReadAccess } from './callers/read-access.ts'
 import { WebPages } from './callers/web-pages.ts'
-import { partOfHeap } from './heap.ts'
+import type { HttpSettings } from './settings.ts'
 
 export interface HttpContext extends ContextInit {
   readonly readAccess: ReadAccess
@@ -38,37 +37,6 @@ export interface NodeInfo {
   /** Public URL of the HTTP API; empty if there is none. */
   readonly url: string
 }
-
-/** Limits that operators cannot set. */
-export interface HttpTuning {
-  /** Maximum heap for the bodies of all open requests. Beyond it, large requests are refused. */
-  readonly bodyHeapBytesMax: number
-  /** Beyond this number, new connections are closed. */
-  readonly connectionsMax: number
-  /** Maximum bytes buffered for all clients together. Beyond it, connections are closed. */
-  readonly unreadBytesMax: number
-  /** Maximum bytes buffered for the clients of one address. */
-  readonly unreadBytesPerAddressMax: number
-  /** Time without progress after which the connection of a client with buffered data is closed. */
-  readonly unreadTimeoutMs: number
-  /** Time limit of a stop for requests in progress and closing handshakes. */
-  readonly stopTimeoutMs: number
-}
-
-/** Twice as many connections as the node has room for entities, each of which may have a socket. */
-const CONNECTION_HEAP_BYTES = 8 * 1024
-
-export const HTTP_TUNING: HttpTuning = {
-  // Entities may take half of the heap.
-  bodyHeapBytesMax: partOfHeap(1 / 4),
-  connectionsMax: partOfHeap(1 / CONNECTION_HEAP_BYTES),
-  unreadBytesMax: partOfHeap(1 / 4, 256 * 1024 * 1024),
-  unreadBytesPerAddressMax: partOfHeap(1 / 8, 64 * 1024 * 1024),
-  unreadTimeoutMs: 30_000,
-  stopTimeoutMs: 5_000,
-}
-
-export type HttpSettings = NodeConfig & HttpTuning
 
 export interface RequestLimits {
   readonly reads: TokenBuckets

@@ -5,21 +5,22 @@
  */
 
 export { noteRefusal } from './access/answers.ts'
-export { Authenticator, type TokenSource, UNKNOWN_TOKEN } from './callers/authenticator.ts'
 export { challengeOf } from './access/challenge.ts'
-export { SUBJECT_CHARS_MAX, statementWriter } from './callers/forwarded-caller.ts'
 export { readDenial, routeDenial, watchAccess } from './access/gate.ts'
-export { type Dialed, type Login, type RelayResource, servicePathOf } from './callers/login.ts'
-export { ReadAccess, registrationDenial } from './callers/read-access.ts'
-export { takeUrlToken } from './callers/url-token.ts'
 export { addressOf, isLoopbackAddress, isLoopbackHost, limitKeyOf } from './address.ts'
 export { AddressCounts } from './address-counts.ts'
 export * from './answers/entity-pages.ts'
+export { errorBody, rateLimited, reasonText, retryAfterSeconds, sendFailure } from './answers/errors.ts'
 export * from './answers/iso-time.ts'
 export * from './answers/pages.ts'
 export * from './answers/safe-url.ts'
 export * from './answers/status.ts'
-export { HTTP_TUNING, type HttpContext, type HttpTuning, type NodeInfo, type RequestLimits } from './context.ts'
+export { Authenticator, type TokenSource, UNKNOWN_TOKEN } from './callers/authenticator.ts'
+export { SUBJECT_CHARS_MAX, statementWriter } from './callers/forwarded-caller.ts'
+export { type Dialed, type Login, type RelayResource, servicePathOf } from './callers/login.ts'
+export { ReadAccess, registrationDenial } from './callers/read-access.ts'
+export { takeUrlToken } from './callers/url-token.ts'
+export type { HttpContext, NodeInfo, RequestLimits } from './context.ts'
 export { Connections } from './forward/connections.ts'
 export { requestHeaders } from './forward/headers.ts'
 export { partOfHeap } from './heap.ts'
@@ -40,6 +41,7 @@ export {
   withoutEmpty,
 } from './routing/fields.ts'
 export {
+  bodyText,
   converted,
   filtersInQuery,
   type Input,
@@ -64,8 +66,7 @@ export {
 } from './routing/route.ts'
 export { unknownNames, warn, withWarnings } from './routing/warnings.ts'
 export { NO_COMPILERS } from './server/app.ts'
-export { bodyText, encodingOf } from './server/body.ts'
-export { errorBody, rateLimited, reasonText, retryAfterSeconds, sendFailure } from './answers/errors.ts'
+export { encodingOf } from './server/body.ts'
 export { HttpServer, type HttpServerInit, type LongConnections } from './server/http-server.ts'
 export { followRenewals, type TlsCredentials, type TlsSource } from './server/https-server.ts'
 export { spareFiles } from './server/open-files.ts'
@@ -74,3 +75,4 @@ export { listenForErrors } from './server/socket-errors.ts'
 export type { Transport } from './server/transport.ts'
 export { UnreadBytes } from './server/unread-bytes.ts'
 export { isWebSocketHandshake } from './server/upgrades.ts'
+export { HTTP_TUNING, type HttpTuning } from './settings.ts'

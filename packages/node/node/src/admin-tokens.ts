@@ -12,7 +12,7 @@ import { ADMIN_TOKEN_FILE } from '@rollcall/data'
 import type { TokenSource } from '@rollcall/http'
 import { makeUserFolder, readTextFile, writeUserFile } from '@rollcall/identity/node'
 import { cutText, isJsonObject, jsonProblem, ok, type Result } from '@rollcall/protocol'
-import type { Config } from './config/index.ts'
+import type { NodeConfig } from '@rollcall/settings'
 
 type TokenScope = 'admin' | 'read'
 
@@ -37,7 +37,7 @@ const NOTE_CHARS_MAX = 200
 const LINE_CHARS_MAX = 4096
 const TOKENS_MAX = 1000
 
-export const adminTokenFile = ({ security, node }: Pick<Config, 'security' | 'node'>): string =>
+export const adminTokenFile = ({ security, node }: Pick<NodeConfig, 'security' | 'node'>): string =>
   security.adminTokenFile || join(node.dataDir, ADMIN_TOKEN_FILE)
 
 /**

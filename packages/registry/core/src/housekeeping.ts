@@ -1,16 +1,16 @@
 /** Periodic work of a node: expiry, clock checks and the flush to disk. */
 import { isFullNow } from './admission/capacity.ts'
+import { endInstances } from './admission/instances.ts'
+import { purge } from './admission/purge.ts'
 import { releaseIdle } from './admission/release.ts'
 import { forgetNode, removeVoid } from './admission/removal.ts'
 import { expireUnused } from './admission/unused.ts'
 import { removeFuture } from './admission/withdraw.ts'
-import type { Member } from './state/members.ts'
-import { purge } from './admission/purge.ts'
+import { saveMember } from './cluster/save-member.ts'
+import type { StepContext } from './engine/step-context.ts'
 import { expire, gossipRenewals } from './heartbeats/beats.ts'
 import { watchOrphans } from './heartbeats/orphans.ts'
-import { endInstances } from './admission/instances.ts'
-import { putClock, putMember } from './state/rows.ts'
-import type { StepContext } from './engine/step-context.ts'
+import { putClock } from './state/rows.ts'
 
 /** Maximum entities processed per tick, so that a step does not block the event loop for long. */
 const WORK_PER_TICK_MAX = 32
@@ -110,13 +110,4 @@ export const flush = (context: StepContext, { isLast }: { readonly isLast: boole
   context.store.push(putClock(Math.max(context.nodeMs, state.run)))
   // One durable batch syncs everything since the last flush, including beats: the store preserves the order of batches.
   context.durable = true
-}
-
-export const saveMember = (
-  { store, monotonicMs }: StepContext,
-  { id, heardMs, auditHead, supported, name, hasOldKey, isEdge }: Member,
-): void => {
-  store.push(
-    putMember(id, { silentMs: Math.max(0, monotonicMs - heardMs), auditHead, supported, name, hasOldKey, isEdge }),
-  )
 }

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cases } from '@rollcall/testkit'
 import * as fc from 'fast-check'
-import { VectorColumn } from '../src/meaning/vector-column.ts'
 import { type Kernel, newKernel } from '../src/kernel.ts'
+import { VectorColumn } from '../src/meaning/vector-column.ts'
 
 const SLOTS = 65_536
 const DIMENSIONS = 128

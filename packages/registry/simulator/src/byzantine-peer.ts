@@ -15,13 +15,12 @@ import {
   type Report,
 } from '@rollcall/protocol'
 import type { MemoryMesh, SeededRandom } from '@rollcall/testkit'
-import type { SubmittedRequest } from './world/ledger.ts'
+import { ALL_ATTACKS, type Attack, type AttackKind, type SubmittedRequest } from './byzantine/attacks.ts'
+import { GossipArchive } from './byzantine/gossip-archive.ts'
+import { AGREEING_REPORT } from './byzantine/reports.ts'
 import { pick, waitMs } from './random.ts'
 import { submit } from './workload/submit.ts'
 import type { World } from './world/world.ts'
-import { ALL_ATTACKS, type Attack, type AttackKind } from './byzantine/attacks.ts'
-import { GossipArchive } from './byzantine/gossip-archive.ts'
-import { AGREEING_REPORT } from './byzantine/reports.ts'
 
 const SKIP = 0
 /** Time for which the peer repeats a false report. */

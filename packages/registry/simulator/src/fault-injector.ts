@@ -2,8 +2,8 @@
 import type { MemoryDisk, SeededRandom } from '@rollcall/testkit'
 import { ByzantinePeer } from './byzantine-peer.ts'
 import { EPISODES, type Episode, type EpisodeKind } from './faults.ts'
-import type { SimNode } from './world/sim-node.ts'
 import { between, pick, shuffled, waitMs } from './random.ts'
+import type { SimNode } from './world/sim-node.ts'
 import type { World } from './world/world.ts'
 
 /** Ends an episode. */

@@ -3,12 +3,12 @@ import { SeededRandom } from '@rollcall/testkit'
 import type { Checker, CheckerKind } from './checkers/checker.ts'
 import { CHECKERS } from './checkers/index.ts'
 import { FaultInjector } from './fault-injector.ts'
-import type { Mutation } from './world/mutation.ts'
 import { awaitedMembers, removeLostMembers } from './operator.ts'
 import { drawPlan, type Plan, type PlanOptions } from './plan.ts'
 import type { Tally } from './tally.ts'
 import { TraceWatcher } from './trace-watcher.ts'
 import { Workload } from './workload/workload.ts'
+import type { Mutation } from './world/mutation.ts'
 import { type Failure, World } from './world/world.ts'
 
 export interface HistoryOptions {

@@ -1,8 +1,8 @@
 import type { RegistryEvent, Topic, ValidationResult } from '@rollcall/core'
 import { type Delta, decodeTransitions, type NodeId, openEnvelope } from '@rollcall/protocol'
+import type { Trace } from './trace.ts'
 import type { SimNode } from './world/sim-node.ts'
 import type { End, Watcher } from './world/watch.ts'
-import type { Trace } from './trace.ts'
 
 /** Writes the events of the nodes to the trace. */
 export class TraceWatcher implements Watcher {

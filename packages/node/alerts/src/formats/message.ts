@@ -2,7 +2,6 @@
 
 import { causeOf, maskControls } from '@rollcall/protocol'
 import { typeOf } from '../ledger/event-types.ts'
-import type { PostRequest } from '../init.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 
 export interface Message {
@@ -13,7 +12,10 @@ export interface Message {
   readonly isShort: boolean
 }
 
-export type Rendered = Pick<PostRequest, 'headers' | 'body'>
+export interface Rendered {
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: string
+}
 
 export const iso = (ms: number): string => new Date(ms).toISOString()
 

@@ -1,8 +1,8 @@
 /** The events that one receiver has not accepted yet, and which of them belong in its next message (W5). */
 
 import type { Clock } from '@rollcall/core'
-import { ALERT_TYPES, isEnd, isOpen, typeOf } from '../ledger/event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
+import { ALERT_TYPES, isEnd, isOpen, typeOf } from '../ledger/event-types.ts'
 import { byTime, type Ledger, placeIn } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, isSettled, keyOf, MESSAGE_EVENTS_MAX, type Row } from '../ledger/rows.ts'
 import { type Receiver, wants } from './receiver.ts'

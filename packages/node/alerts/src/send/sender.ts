@@ -1,11 +1,11 @@
 /** Delivers the messages of one receiver, one at a time, when it is this node's turn (W4). No receiver waits for another. */
 
 import { base16, type NodeId } from '@rollcall/protocol'
-import { typeOf } from '../ledger/event-types.ts'
 import { FORMATS } from '../formats/formats.ts'
 import type { Message, Rendered } from '../formats/message.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit, PostAnswer } from '../init.ts'
+import { typeOf } from '../ledger/event-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { type AlertEvent, type Delivery, MESSAGE_EVENTS_MAX } from '../ledger/rows.ts'
 import { hasOutdatedSender } from '../outdated-senders.ts'

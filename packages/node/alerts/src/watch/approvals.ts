@@ -1,8 +1,8 @@
 /** Decides when it is an alert that definitions wait for an admin (Q5). A service has one, until nothing of it waits. */
 import type { UnapprovedService } from '@rollcall/module'
 import { cutText } from '@rollcall/protocol'
-import { isOpen } from '../ledger/event-types.ts'
 import type { AlertsInit } from '../init.ts'
+import { isOpen } from '../ledger/event-types.ts'
 import { closing, NAME_CHARS_MAX, type Scene, type Verdict } from './finding.ts'
 import { describeService } from './services.ts'
 

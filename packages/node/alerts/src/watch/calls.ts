@@ -4,8 +4,8 @@
  */
 import type { BlockedService } from '@rollcall/module'
 import { compareText, parseServiceId } from '@rollcall/protocol'
-import { isOpen } from '../ledger/event-types.ts'
 import type { AlertsInit } from '../init.ts'
+import { isOpen } from '../ledger/event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { closing, type Description, recoveryMs, type Scene, type Verdict } from './finding.ts'
 import { describeService } from './services.ts'

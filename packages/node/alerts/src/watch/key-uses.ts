@@ -4,9 +4,9 @@
  */
 import { nodeName } from '@rollcall/core'
 import { type NodeId, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
-import { KEY_PREFIX } from '../ledger/event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
+import { KEY_PREFIX } from '../ledger/event-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { Verdict } from './finding.ts'
 

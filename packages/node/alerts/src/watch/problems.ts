@@ -1,9 +1,9 @@
 /** Makes an alert of each problem of the cluster that lasts, and ends that alert with the problem (S6, W9). */
 import { declarationOf, nodeName } from '@rollcall/core'
 import type { NodeId, Problem } from '@rollcall/protocol'
-import { ACCESS_SUBJECT, isOpen, PROBLEM_PREFIX } from '../ledger/event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
+import { ACCESS_SUBJECT, isOpen, PROBLEM_PREFIX } from '../ledger/event-types.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { hasOutdatedSender } from '../outdated-senders.ts'
 import { closing, type Description, fitted, recoveryMs, type Scene, type Verdict } from './finding.ts'

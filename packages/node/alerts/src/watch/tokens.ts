@@ -1,8 +1,8 @@
 /** Makes an alert of the problem `token_expiring`. Unlike the problem, it names the teams, because it goes to their receivers. */
 import type { ClusterToken } from '@rollcall/core'
-import { isOpen, TOKEN_PREFIX } from '../ledger/event-types.ts'
 import { iso } from '../formats/message.ts'
 import type { AlertsInit } from '../init.ts'
+import { isOpen, TOKEN_PREFIX } from '../ledger/event-types.ts'
 import { closing, type Description, ownership, type Scene, type Verdict } from './finding.ts'
 
 const READ_MS = 3_000

@@ -4,9 +4,9 @@
  */
 import { type EntityVitals, isUp, type RegistryEvent, serviceIdOfEntity } from '@rollcall/core'
 import { type EntityId, isServiceId, isWatcher, type NodeId, parseEntryId } from '@rollcall/protocol'
-import { ACCESS_SUBJECT, KEY_PREFIX, PROBLEM_PREFIX, TOKEN_PREFIX } from '../ledger/event-types.ts'
 import { idOf } from '../ids.ts'
 import type { AlertsInit } from '../init.ts'
+import { ACCESS_SUBJECT, KEY_PREFIX, PROBLEM_PREFIX, TOKEN_PREFIX } from '../ledger/event-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { AlertEvent } from '../ledger/rows.ts'
 import { APPROVAL_PREFIX, AwaitedApprovals } from './approvals.ts'

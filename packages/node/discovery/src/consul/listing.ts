@@ -4,9 +4,9 @@ import { PAGE, pagesOf } from '@rollcall/http'
 import { foldText } from '@rollcall/protocol'
 import { endpointOf } from '../instances/address.ts'
 import type { Service, ServiceCatalog } from '../instances/catalog.ts'
+import { type CheckState, nodeEntry, type Shown } from '../instances/consul-entry.ts'
 import { isOwnGroup } from '../instances/groups.ts'
 import { isIdLabel, tagsOf } from '../instances/labels.ts'
-import { type CheckState, nodeEntry, type Shown } from '../instances/consul-entry.ts'
 
 /** Tags listed per service. */
 const TAGS_MAX = 1_000

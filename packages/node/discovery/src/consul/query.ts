@@ -3,9 +3,9 @@ import { type Field, field } from '@rollcall/http'
 import { type Failure, fail, nameProblem, ok, parseDuration, slugOf } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { ServiceCatalog } from '../instances/catalog.ts'
+import { DATACENTER } from '../instances/consul-entry.ts'
 import { labelOfName } from '../instances/labels.ts'
 import { repeated } from '../selection.ts'
-import { DATACENTER } from '../instances/consul-entry.ts'
 import { type Filter, parseFilter } from './filter.ts'
 
 const WAIT_DEFAULT_MS = 300_000

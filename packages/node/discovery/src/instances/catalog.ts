@@ -1,7 +1,7 @@
 import { type Clock, type EntityView, isRouted, routeRankOf } from '@rollcall/core'
 import { type EntityId, foldText } from '@rollcall/protocol'
-import { healthEntry } from './consul-entry.ts'
 import { endpointOf } from './address.ts'
+import { healthEntry } from './consul-entry.ts'
 import type { Groups } from './groups.ts'
 import { tagsOf } from './labels.ts'
 

@@ -8,6 +8,7 @@ import {
   isUp,
   type NameClaim,
   type Principal,
+  type Registry,
   routableOrAll,
   type ServiceHealth,
   type ServiceSummary,
@@ -15,8 +16,8 @@ import {
   titleOf,
 } from '@rollcall/core'
 import { isoTime, safeUrl } from '@rollcall/http'
+import type { CallsPort } from '@rollcall/module'
 import { formatKey, protocolsOf, type ServiceId, type ServiceState } from '@rollcall/protocol'
-import type { GatewayContext } from '../context.ts'
 import { sharedRelayJson } from './relay-view.ts'
 import { percentOf } from './uptime-view.ts'
 
@@ -39,9 +40,14 @@ export interface ServiceReading {
   readonly json: ServiceJson
 }
 
+interface Sources {
+  readonly registry: Registry
+  readonly calls?: CallsPort | undefined
+}
+
 /** Returns undefined if the service was removed meanwhile. */
 export const readService = async (
-  { registry: { catalog, history }, calls }: Pick<GatewayContext, 'registry' | 'calls'>,
+  { registry: { catalog, history }, calls }: Sources,
   service: CatalogService,
   /** The services that names mean, as far as other rows of a list have asked. */
   holders: Map<string, string | undefined> = new Map(),
@@ -71,17 +77,13 @@ export const readService = async (
 }
 
 /** Adds whether this caller may call the service. It returns a copy, because callers share the rows of a list. */
-export const forCaller = (
-  { registry, calls }: Pick<GatewayContext, 'registry' | 'calls'>,
-  caller: Principal,
-  json: ServiceJson,
-): ServiceJson => {
+export const forCaller = ({ registry, calls }: Sources, caller: Principal, json: ServiceJson): ServiceJson => {
   if ((json.calls ?? json.relay) === undefined) return json
   return { ...json, ...callsJson(calls, registry.catalog.entities(json.service_id as ServiceId), caller) }
 }
 
 const callsJson = (
-  port: GatewayContext['calls'],
+  port: Sources['calls'],
   entities: readonly EntityView[],
   caller?: Principal,
 ): Pick<ServiceJson, 'calls' | 'relay'> => {

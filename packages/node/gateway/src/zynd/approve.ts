@@ -6,8 +6,8 @@
 import { field, inBody, requestContext } from '@rollcall/http'
 import { formatKey, LIMITS, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { type Route, route } from '../route.ts'
 import { makeDeveloperKey, sealKey } from '../developer-key.ts'
+import { type Route, route } from '../route.ts'
 import { LOGIN_STATE } from './onboarding-request.ts'
 import { registerDeveloper } from './register-developer.ts'
 

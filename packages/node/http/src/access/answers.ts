@@ -2,15 +2,15 @@
 import { ANONYMOUS, type Principal, scopeDenial } from '@rollcall/core'
 import { ERRORS, type Failure, fail, type Result } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import type { HttpContext } from '../context.ts'
-import type { RouteRules } from '../routing/route.ts'
-import { bodyText } from '../server/body.ts'
 import { sendFailure } from '../answers/errors.ts'
+import { servicePathOf } from '../callers/login.ts'
+import { registrationDenial } from '../callers/read-access.ts'
+import type { HttpContext } from '../context.ts'
+import { bodyText } from '../routing/input.ts'
+import type { RouteRules } from '../routing/route.ts'
 import { challengeOf } from './challenge.ts'
 import { concealed } from './conceal.ts'
 import { readDenial } from './gate.ts'
-import { servicePathOf } from '../callers/login.ts'
-import { registrationDenial } from '../callers/read-access.ts'
 
 /** Lets `rollcall status` name a program that has not got its token yet. Returns the failure. */
 export const noteRefusal = (

@@ -4,12 +4,12 @@ import type { IncomingMessage } from 'node:http'
 import { allows, type Principal, scopeDenial } from '@rollcall/core'
 import { type Failure, fail, isSignedRequest } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
-import type { HttpContext } from '../context.ts'
-import { denialOf } from '../routing/access.ts'
-import type { RouteRules } from '../routing/route.ts'
-import { bodyText } from '../server/body.ts'
 import { type Caller, senderAddress } from '../callers/caller.ts'
 import { urlTokenDenial } from '../callers/url-token.ts'
+import type { HttpContext } from '../context.ts'
+import { denialOf } from '../routing/access.ts'
+import { bodyText } from '../routing/input.ts'
+import type { RouteRules } from '../routing/route.ts'
 
 export interface Arrival {
   readonly raw: IncomingMessage

@@ -12,8 +12,8 @@ import {
 } from '@rollcall/protocol'
 import type { FastifyRequest } from 'fastify'
 import type { HttpContext } from '../context.ts'
+import { bodyText } from '../routing/input.ts'
 import type { DeclaredRoute, RouteCall } from '../routing/route.ts'
-import { bodyText } from '../server/body.ts'
 
 export const mayBeOwner = (declared: DeclaredRoute<HttpContext>, { headers }: FastifyRequest): boolean =>
   declared.isOwner !== undefined && headers[KEY_PROOF_HEADER] !== undefined

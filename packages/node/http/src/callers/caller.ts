@@ -2,7 +2,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Principal } from '@rollcall/core'
 import { addressOf, forwardedAddress } from '../address.ts'
-import type { HttpContext, HttpSettings } from '../context.ts'
+import type { HttpSettings } from '../settings.ts'
+import type { WebPages } from './web-pages.ts'
 
 export interface Caller {
   readonly principal: Principal
@@ -21,7 +22,7 @@ const FORWARDER_HEADERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-h
  */
 export const ownAddress = (
   request: IncomingMessage,
-  { settings, pages }: Pick<HttpContext, 'settings' | 'pages'>,
+  { settings, pages }: { readonly settings: HttpSettings; readonly pages: WebPages },
 ): string => (pages.denial(request.headers, 'network') === undefined ? senderAddress(request, settings) : '')
 
 /** Like `ownAddress`, but also for a web page. */

@@ -5,7 +5,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { Principal } from '@rollcall/core'
 import { type Failure, fail, fitsInUrl } from '@rollcall/protocol'
-import type { RouteRules } from '../routing/route.ts'
 
 export const URL_TOKEN_HEADER = 'x-rollcall-url-token'
 
@@ -34,7 +33,7 @@ export const takeUrlToken = (request: IncomingMessage): string => {
 export const urlTokenDenial = (
   { headers }: IncomingMessage,
   principal: Principal,
-  { isOfZynd }: RouteRules,
+  { isOfZynd }: { readonly isOfZynd?: boolean | undefined },
 ): Failure | undefined => {
   const token = headers[URL_TOKEN_HEADER]
   if (token === undefined) return undefined

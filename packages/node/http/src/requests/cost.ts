@@ -3,8 +3,8 @@
 import type { Registry } from '@rollcall/core'
 import { type EntityId, type Operation, ok, type Result } from '@rollcall/protocol'
 import { limitKeyOf } from '../address.ts'
-import type { HttpContext } from '../context.ts'
 import { rateLimited } from '../answers/errors.ts'
+import type { HttpContext } from '../context.ts'
 
 /** Reading 50 entities of a list takes about as long as another request. */
 const ENTITIES_PER_READ = 50

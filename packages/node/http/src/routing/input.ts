@@ -12,7 +12,6 @@ import {
 } from '@rollcall/protocol'
 import type { TSchema } from '@sinclair/typebox'
 import type { FastifyRequest } from 'fastify'
-import { bodyText } from '../server/body.ts'
 import { type Fields, namesOfFields, parseFields, schemaOfFields, type Values } from './fields.ts'
 import { unknownNames } from './warnings.ts'
 
@@ -23,6 +22,9 @@ export interface Input<T, Context = unknown> {
   /** Returns warnings about the parts that have no effect. */
   warnings?(request: FastifyRequest): readonly string[]
 }
+
+/** Returns the body as received, without a byte order mark, or an empty string. */
+export const bodyText = (request: FastifyRequest): string => (typeof request.body === 'string' ? request.body : '')
 
 export const inPath = <F extends Fields>(fields: F): Input<Values<F>> => ({
   schema: () => schemaOfFields(fields),

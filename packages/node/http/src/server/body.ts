@@ -7,8 +7,8 @@ import type { ServerResponse } from 'node:http'
 import { allows } from '@rollcall/core'
 import { CONTENTS_MEDIA_TYPE, fail, fromSavedUtf8, LIMITS } from '@rollcall/protocol'
 import type { FastifyBodyParser, FastifyInstance, FastifyRequest } from 'fastify'
-import { BodyBudget, FREE_BYTES, heapOf, leastHeapOf } from './body-budget.ts'
 import { FailureError } from '../answers/errors.ts'
+import { BodyBudget, FREE_BYTES, heapOf, leastHeapOf } from './body-budget.ts'
 import { callerKeyOf } from './receive.ts'
 
 const NO_ROOM = fail('overloaded', 'this node holds too many large requests at once; the request was not executed')
@@ -59,9 +59,6 @@ export const takeRawBodies = (app: FastifyInstance, heapBytesMax: number): void 
     done(null, payload)
   })
 }
-
-/** Returns the body as received, without a byte order mark, or an empty string. */
-export const bodyText = (request: FastifyRequest): string => (typeof request.body === 'string' ? request.body : '')
 
 /** Describes bytes that are not UTF-8. PowerShell writes UTF-16. */
 export const encodingOf = (bytes: Buffer): string => {

@@ -8,10 +8,10 @@ import type { HostPort, Signer } from '@rollcall/protocol'
 import type { FastifyInstance } from 'fastify'
 import { type ContextInit, type HttpContext, makeContext } from '../context.ts'
 import { Forwarder } from '../forward/forwarder.ts'
-import { mountRoute } from './mount.ts'
 import type { DeclaredRoute } from '../routing/route.ts'
 import { makeApp } from './app.ts'
 import { followRenewals, type TlsSource } from './https-server.ts'
+import { mountRoute } from './mount.ts'
 import { makeTransport, type Transport } from './transport.ts'
 
 export interface HttpServerInit extends ContextInit {

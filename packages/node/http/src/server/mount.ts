@@ -5,14 +5,14 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { sendDenial, shownToCaller } from '../access/answers.ts'
 import { replayDenial, routeDenial, watchAccess } from '../access/gate.ts'
 import { isOwner, mayBeOwner, provenCaller } from '../access/owner.ts'
+import { sendFailure } from '../answers/errors.ts'
 import type { HttpContext } from '../context.ts'
 import type { Forwarder } from '../forward/forwarder.ts'
-import { originFailure } from '../server/cors.ts'
-import { sendFailure } from '../answers/errors.ts'
 import { queryOf } from '../routing/input.ts'
 import { readyOr503 } from '../routing/readiness.ts'
 import { type DeclaredRoute, pathOfRoute, type RouteCall } from '../routing/route.ts'
 import { unknownNames, warn, withWarnings } from '../routing/warnings.ts'
+import { originFailure } from '../server/cors.ts'
 
 export interface MountInit<Context> {
   readonly shared: Context

@@ -2,11 +2,11 @@
 import { ANONYMOUS, allows } from '@rollcall/core'
 import { type Failure, fail } from '@rollcall/protocol'
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from 'fastify'
-import { CALLER_HEADER } from '../callers/forwarded-caller.ts'
 import { addressOf, limitKeyOf } from '../address.ts'
+import { rateLimited, sendFailure } from '../answers/errors.ts'
+import { CALLER_HEADER } from '../callers/forwarded-caller.ts'
 import type { RouteRules } from '../routing/route.ts'
 import { sendPreflight, setCommonHeaders } from './cors.ts'
-import { rateLimited, sendFailure } from '../answers/errors.ts'
 import type { RequestKind } from './request-queue.ts'
 import type { Transport } from './transport.ts'
 

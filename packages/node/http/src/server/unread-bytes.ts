@@ -9,7 +9,7 @@ import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Clock, Log, Metrics } from '@rollcall/core'
 import { limitKeyOf } from '../address.ts'
-import type { HttpSettings } from '../context.ts'
+import type { HttpSettings } from '../settings.ts'
 
 const SWEEP_MS = 1_000
 

@@ -9,14 +9,14 @@ import {
   tombstoneIn,
 } from '@rollcall/protocol'
 import { isRefused } from '../cluster/features.ts'
+import { hashValue, wrapped } from '../dormant/dormant.ts'
+import { delDormant, putDormant } from '../dormant/rows.ts'
 import type { RegistryInput } from '../engine/events.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { itemHash } from '../merge/item.ts'
 import { compareStandings } from '../merge/order.ts'
 import { purgeIntervalMs } from '../settings.ts'
 import type { RegistryState } from '../state/state.ts'
-import { hashValue, wrapped } from '../dormant/dormant.ts'
-import { delDormant, putDormant } from '../dormant/rows.ts'
 
 /** Tombstones purged in one step, which takes a few milliseconds. */
 export const PURGED_PER_STEP_MAX = 128

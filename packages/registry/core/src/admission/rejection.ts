@@ -1,11 +1,11 @@
 /** Rejects correctly signed entries of peers that must not be merged. */
 import type { EntryDelta } from '@rollcall/protocol'
-import { contentsToFetch } from '../state/complete-contents.ts'
 import type { RejectionReason } from '../engine/effects.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
-import { instanceRejection } from './instances.ts'
+import { contentsToFetch } from '../state/complete-contents.ts'
 import { isBeyondCapacity } from './capacity.ts'
+import { instanceRejection } from './instances.ts'
 import { isVoid } from './removal.ts'
 import { isExpired } from './unused.ts'
 

@@ -5,8 +5,8 @@ import { putKeepsUntil } from '../inherited/inherited-row.ts'
 import { KeptBeat } from '../liveness/kept-beat.ts'
 import { beatOfUse } from '../liveness/rules.ts'
 import { sameRegistration, standing } from '../merge/order.ts'
-import { putEntry } from '../state/rows.ts'
 import { unusedIntervalMs } from '../settings.ts'
+import { putEntry } from '../state/rows.ts'
 import { deltaOf, type RegistryState } from '../state/state.ts'
 
 /** An entry as a peer sent it or as this node holds it, and a heartbeat that proves its use. */

@@ -3,10 +3,10 @@
  * clock rejected it.
  */
 import { type Entry, formatOf, type Operation, timedOperation } from '@rollcall/protocol'
-import { completeEntry } from '../state/complete-contents.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
 import { beatOfUse, initialLiveness, newestMs } from '../liveness/rules.ts'
+import { completeEntry } from '../state/complete-contents.ts'
 import { putEntry } from '../state/rows.ts'
 import { deltaOf, type EntityState, type FutureScan } from '../state/state.ts'
 

@@ -12,13 +12,13 @@ import type {
   SignedDecision,
   SignedRule,
 } from '@rollcall/protocol'
+import type { AuditHead } from '../audit/chain.ts'
 import type { Ban } from '../decisions/decisions.ts'
 import type { ManagedTeams } from '../decisions/teams.ts'
 import type { ClusterToken, ClusterTokens } from '../decisions/tokens.ts'
-import type { ProblemKind } from './problems.ts'
-import type { AuditHead } from '../audit/chain.ts'
 import type { RequestContext } from './entities.ts'
 import type { ClusterPolicy } from './policy.ts'
+import type { ProblemKind } from './problems.ts'
 import type { SearchModel } from './search.ts'
 
 /**

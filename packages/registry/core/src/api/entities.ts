@@ -12,8 +12,8 @@ import type {
   Signs,
   Status,
 } from '@rollcall/protocol'
-import type { BeatRejection } from './heartbeats.ts'
 import type { Principal } from '../decisions/principal.ts'
+import type { BeatRejection } from './heartbeats.ts'
 
 export interface Entities {
   /** Registers the entity that the operation names. `already_registered` where a live record is known. */

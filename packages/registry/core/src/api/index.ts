@@ -38,6 +38,7 @@ export interface Registry {
   readonly vitals: Vitals
 }
 
+export * from '../decisions/principal.ts'
 export type * from './audit.ts'
 export * from './catalog.ts'
 export * from './cluster.ts'
@@ -49,7 +50,6 @@ export * from './history.ts'
 export type * from './names.ts'
 export * from './observed.ts'
 export type * from './policy.ts'
-export * from '../decisions/principal.ts'
 export type * from './rules.ts'
 export type * from './search.ts'
 export * from './server-identity.ts'

@@ -1,7 +1,7 @@
 /** The rules of the cluster. The package `access` decides what they mean, and who may change them. */
 import type { Failure, Result, RuleDraft } from '@rollcall/protocol'
-import type { Rules } from '../rules/rules.ts'
 import type { Deed } from '../audit/change.ts'
+import type { Rules } from '../rules/rules.ts'
 import type { Confirmation } from './cluster.ts'
 import type { RequestContext } from './entities.ts'
 

@@ -5,11 +5,9 @@
 import {
   decodeWith,
   type Encodable,
-  encode,
   encodeAuditHead,
   equalBytes,
   type NodeId,
-  type NodeStatus,
   type Reader,
   type Result,
   readAuditHead,
@@ -17,9 +15,6 @@ import {
   utf8,
   WALL_MS_MAX,
 } from '@rollcall/protocol'
-import type { Member } from '../state/members.ts'
-import { saveMember } from '../housekeeping.ts'
-import type { StepContext } from '../engine/step-context.ts'
 import type { AuditHead } from './chain.ts'
 
 export interface KeptHead {
@@ -28,9 +23,6 @@ export interface KeptHead {
   readonly seenAtMs: number
 }
 
-const HOUR_MS = 3_600_000
-/** A member that keeps restarting must not fill the disks of the others. */
-const PER_HOUR_MAX = 12
 const ROW_BYTES_MAX = 256
 
 /** Sorts by node and time. */
@@ -46,34 +38,6 @@ export const readKeptHead = (reader: Reader): KeptHead => ({
 
 export const readKeptHeadRow = (value: Uint8Array): Result<KeptHead> =>
   decodeWith('kept head', value, ROW_BYTES_MAX, readKeptHead)
-
-/**
- * Call it before `next` replaces the status of the member. Keeps the last head of each hour, and that before a restart or a silence.
- * Once a head that `next` contradicts is kept, the member's new chain takes its place as the latest.
- */
-export const keepHead = (context: StepContext, member: Member, next: NodeStatus): void => {
-  const { state, store, nodeMs, monotonicMs } = context
-  const head = member.auditHead
-  if (state.isEdge() || head === undefined) return
-  const [hour, silentMs] = [Math.floor(nodeMs / HOUR_MS), monotonicMs - member.heardMs]
-  const isContradicted = next.audit.number <= head.number && !equalBytes(next.audit.hash, head.hash)
-  const wasAway = member.status?.run !== next.run || silentMs >= state.settings.suspectMs
-  const count = member.kept?.hour === hour ? member.kept.count : 0
-  const isKept = member.kept !== undefined && equalBytes(member.kept.hash, head.hash)
-  const isDue = isContradicted || (!isKept && (count === 0 || wasAway))
-  if (!isDue || count === PER_HOUR_MAX) return
-  member.kept = { hash: head.hash, hour, count: count + 1 }
-  const seenAtMs = Math.max(0, Math.round(nodeMs - silentMs))
-  store.push({
-    kind: 'put',
-    table: 'head',
-    key: keptHeadKey(member.id, seenAtMs),
-    value: encode(keptHeadLayout({ head, seenAtMs })),
-  })
-  if (!isContradicted) return
-  member.auditHead = next.audit.number > 0 ? next.audit : undefined
-  saveMember(context, member)
-}
 
 export interface WitnessedHead {
   readonly node: string

@@ -8,11 +8,11 @@ import {
   INSTANCE_STATES,
   recordIn,
 } from '@rollcall/protocol'
-import { beatOfUse } from '../liveness/rules.ts'
 import type { Instance } from '../api/catalog.ts'
+import { beatOfUse } from '../liveness/rules.ts'
+import type { Watch } from '../services/watch-index.ts'
 import type { RegistryState } from '../state/state.ts'
 import { endMsOf, entityHealth, isWatcherPresent } from './entity-health.ts'
-import type { Watch } from '../services/watch-index.ts'
 
 /** The verdict of one entity. */
 interface Seen {

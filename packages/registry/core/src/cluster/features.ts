@@ -11,9 +11,9 @@ import {
 } from '@rollcall/protocol'
 import type { Notice } from '../engine/effects.ts'
 import type { StoreOp } from '../ports/store.ts'
+import { nodeName } from '../state/members.ts'
 import { putFeatures } from '../state/rows.ts'
 import type { RegistryState } from '../state/state.ts'
-import { nodeName } from '../state/members.ts'
 
 /** Records that data of the cluster depends on a feature. This is final. */
 export const useFeature = (

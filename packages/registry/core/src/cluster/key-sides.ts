@@ -2,8 +2,9 @@
  * While nodes restart with a handover, the cluster has two sides that cannot talk to each other. Both count the nodes of the new side
  * in the same way, so the old side stops serving at the moment at which the new one can begin (C10f, C10g).
  */
-import type { RegistryState } from '../state/state.ts'
+
 import type { Member } from '../state/members.ts'
+import type { RegistryState } from '../state/state.ts'
 
 /** One node is never enough, because its operator could otherwise stop a cluster of two. */
 const isEnough = (onNewSide: number, others: readonly Member[]): boolean =>

@@ -14,8 +14,6 @@ import type {
   SignedDecision,
   Status,
 } from '@rollcall/protocol'
-import type { Shown } from '../kinds/entry-rules.ts'
-import type { Claim } from '../names/claims.ts'
 import type {
   RegistryEvent,
   RevocationReason,
@@ -23,8 +21,10 @@ import type {
   TransitionKind,
   TransitionReason,
 } from '../api/index.ts'
-import type { StoreOp } from '../ports/store.ts'
 import type { AuditLink } from '../audit/chain.ts'
+import type { Shown } from '../kinds/entry-rules.ts'
+import type { Claim } from '../names/claims.ts'
+import type { StoreOp } from '../ports/store.ts'
 import type { Token } from './events.ts'
 
 export interface Effects {

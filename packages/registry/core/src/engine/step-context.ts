@@ -16,24 +16,24 @@ import {
   type SuspicionDelta,
   type Tombstone,
 } from '@rollcall/protocol'
-import { completeEntry } from '../state/complete-contents.ts'
+import type { TransitionReason } from '../api/index.ts'
+import { type AuditFact, type AuditLink, changeLink, nextLink, putLink } from '../audit/chain.ts'
+import { type Change, COPY } from '../audit/change.ts'
 import type { DormantLookups, DormantTotal } from '../dormant/dormant.ts'
 import { putDormantTotal } from '../dormant/rows.ts'
 import type { Shown } from '../kinds/entry-rules.ts'
 import { claimsOf, rulesOf } from '../kinds/index.ts'
 import { endEventOf } from '../kinds/tombstone.ts'
 import { newestMs } from '../liveness/rules.ts'
-import { showSuspects } from './shown-suspects.ts'
 import { merge } from '../merge/merge.ts'
 import { sameRegistration } from '../merge/order.ts'
 import type { Claim } from '../names/claims.ts'
-import type { TransitionReason } from '../api/index.ts'
 import type { StoreOp } from '../ports/store.ts'
-import { type AuditFact, type AuditLink, changeLink, nextLink, putLink } from '../audit/chain.ts'
-import { type Change, COPY } from '../audit/change.ts'
+import { completeEntry } from '../state/complete-contents.ts'
 import { delBeat, delEntity, putBeat, putClock, putEntry } from '../state/rows.ts'
 import { deltaOf, type EntityState, type RegistryState } from '../state/state.ts'
 import type { Answer, ClaimChange, Effects, Notice, Revocation, TransitionNote } from './effects.ts'
+import { showSuspects } from './shown-suspects.ts'
 
 /** Readings of the clocks and the store at the start of a step. */
 export interface StepEnv {

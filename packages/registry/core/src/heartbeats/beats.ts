@@ -2,13 +2,9 @@
 import { type BeatDelta, type BeatOutcome, type EntityId, formatOf, type SilenceDelta } from '@rollcall/protocol'
 import { noteUse } from '../admission/unused.ts'
 import { removeFutureBeats } from '../admission/withdraw.ts'
+import type { TransitionReason } from '../api/index.ts'
 import type { RegistryInput } from '../engine/events.ts'
 import type { StepContext } from '../engine/step-context.ts'
-import type { TransitionReason } from '../api/index.ts'
-import type { EntityState } from '../state/state.ts'
-import { detectDuplicate, detectRepeatedBeat } from './duplicates.ts'
-import { gossipBeat } from './gossip-beat.ts'
-import { reviewOrphan } from './orphans.ts'
 import {
   acceptBeat,
   applyGossipedBeat,
@@ -19,6 +15,10 @@ import {
   type Liveness,
   newestMs,
 } from '../liveness/rules.ts'
+import type { EntityState } from '../state/state.ts'
+import { detectDuplicate, detectRepeatedBeat } from './duplicates.ts'
+import { gossipBeat } from './gossip-beat.ts'
+import { reviewOrphan } from './orphans.ts'
 import { repeatSuspicion, reviewSuspicion } from './suspicion.ts'
 
 export type BeatEvent = Extract<RegistryInput, { type: 'beat' }>

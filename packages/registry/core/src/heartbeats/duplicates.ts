@@ -1,7 +1,7 @@
 /** Detects two processes that use the same entity key (L8a, L8b). */
 import type { StepContext } from '../engine/step-context.ts'
-import type { BeatEvent } from './beats.ts'
 import type { Liveness } from '../liveness/rules.ts'
+import type { BeatEvent } from './beats.ts'
 
 /**
  * Checks a beat before it is accepted. The newest session of an entity supersedes the previous one on this node. If an

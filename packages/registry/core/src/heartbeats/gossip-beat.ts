@@ -1,6 +1,6 @@
 import type { StepContext } from '../engine/step-context.ts'
-import type { EntityState } from '../state/state.ts'
 import { markNewestGossiped } from '../liveness/rules.ts'
+import type { EntityState } from '../state/state.ts'
 
 /** Gossips the newest beat of an entity at the end of the step. */
 export const gossipBeat = (context: StepContext, { entry, live }: EntityState): void => {

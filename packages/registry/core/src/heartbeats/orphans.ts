@@ -3,11 +3,11 @@
  * report can arrive about them.
  */
 import type { NodeId } from '@rollcall/protocol'
-import type { Member } from '../state/members.ts'
 import type { StepContext } from '../engine/step-context.ts'
+import type { Liveness } from '../liveness/rules.ts'
+import type { Member } from '../state/members.ts'
 import type { EntityState, RegistryState } from '../state/state.ts'
 import { gossipBeat } from './gossip-beat.ts'
-import type { Liveness } from '../liveness/rules.ts'
 import { isConnected, reportSuspect } from './suspicion.ts'
 
 /** A node that announced its stop may be away this many times as long as one that fails. */

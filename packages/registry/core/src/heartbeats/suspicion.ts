@@ -5,9 +5,9 @@
 import { type BeatDelta, type EntityId, formatOf, SUSPICION_COUNT_MAX, type SuspicionDelta } from '@rollcall/protocol'
 import type { RegistryInput } from '../engine/events.ts'
 import type { StepContext } from '../engine/step-context.ts'
+import { knowsUngossipedBeat, type Liveness, type Suspicion } from '../liveness/rules.ts'
 import type { EntityState, RegistryState } from '../state/state.ts'
 import { gossipBeat } from './gossip-beat.ts'
-import { knowsUngossipedBeat, type Liveness, type Suspicion } from '../liveness/rules.ts'
 
 const beatMs = ({ newest }: Liveness): number => newest?.timeMs ?? -1
 

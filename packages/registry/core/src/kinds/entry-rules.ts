@@ -1,6 +1,6 @@
 import type { DeveloperId, Entry, OperationForm, Status } from '@rollcall/protocol'
-import type { Claim } from '../names/claims.ts'
 import type { RegistryEvent, TransitionKind } from '../api/index.ts'
+import type { Claim } from '../names/claims.ts'
 
 /** Status in counts and events. Only entities that send heartbeats are active or inactive. */
 export type Shown = Status | 'developer' | 'service' | 'tombstone'

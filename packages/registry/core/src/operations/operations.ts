@@ -37,12 +37,12 @@ import {
   wrongTypeIn,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
-import { completeEntry } from '../state/complete-contents.ts'
+import { secretProblem } from '../admission/instances.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { newestOperationMs } from '../kinds/index.ts'
 import { standing } from '../merge/order.ts'
 import { nameHolder } from '../names/claims.ts'
-import { secretProblem } from '../admission/instances.ts'
+import { completeEntry } from '../state/complete-contents.ts'
 
 /** `timeMs`: time of the latest operation of the entry. */
 export type OperationResult = Result<{ readonly id: EntityId; readonly timeMs: number }>

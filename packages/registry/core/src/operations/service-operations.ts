@@ -16,10 +16,10 @@ import {
   serviceRecordWith,
 } from '@rollcall/protocol'
 import { writeProblem } from '../admission/capacity.ts'
+import { EXPIRE_MAX_MS, expireMinMs } from '../admission/instances.ts'
 import type { StepContext } from '../engine/step-context.ts'
 import { admit, type OperationResult, withOperationTime } from '../operations/operations.ts'
 import type { RegistryState } from '../state/state.ts'
-import { EXPIRE_MAX_MS, expireMinMs } from '../admission/instances.ts'
 
 export const serviceOperation = (
   context: StepContext,

@@ -4,8 +4,8 @@
  */
 import { type Entry, slugOf } from '@rollcall/protocol'
 import { WideMap } from '@rollcall/utils'
-import { isImplied } from './implied.ts'
 import { type Claimant, compareClaims, earliest } from './claims.ts'
+import { isImplied } from './implied.ts'
 
 export interface Contest {
   /** The service that holds the name, or the earliest of the entities that do. */

@@ -7,10 +7,10 @@ import {
   type ServiceId,
   type ServiceRecord,
 } from '@rollcall/protocol'
-import { ImpliedServices } from './implied.ts'
-import { WatchIndex } from './watch-index.ts'
 import { TimeBuckets } from '../liveness/time-buckets.ts'
 import { BareNames } from './bare-names.ts'
+import { ImpliedServices } from './implied.ts'
+import { WatchIndex } from './watch-index.ts'
 
 const NONE: ReadonlySet<EntityId> = new Set()
 

@@ -22,9 +22,9 @@ import {
   serviceIn,
   tokenIdOf,
 } from '@rollcall/protocol'
+import { type Actor, type Change, type Deed, inParts, SALT_BYTES, withinLimits } from '../audit/change.ts'
 import type { Decisions } from '../decisions/decisions.ts'
 import { CLUSTER_KEY_HOLDER } from '../decisions/principal.ts'
-import { type Actor, type Change, type Deed, inParts, SALT_BYTES, withinLimits } from '../audit/change.ts'
 import type { RegistryState } from './state.ts'
 
 /** Only the node that has accepted a decision knows the address of its sender. */

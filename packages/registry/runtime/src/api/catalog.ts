@@ -41,15 +41,15 @@ import {
   type ServiceId,
   watcherProofCheck,
 } from '@rollcall/protocol'
-import type { Directory } from '../catalog/directory.ts'
 import type { OwnedServices } from '../api/services.ts'
 import type { Views } from '../api/views.ts'
-import type { SignatureVerifier } from '../engine/signature-verifier.ts'
-import type { UptimeRecorder } from '../uptime/recorder.ts'
 import { QuietChanges } from '../catalog/changes.ts'
+import type { Directory } from '../catalog/directory.ts'
 import { headOf, headOfEntity, memberIdsOf } from '../catalog/members.ts'
 import { declaredHolderOf, liveliest, meaningOf } from '../catalog/names.ts'
 import { Ranking } from '../catalog/ranking.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
+import type { UptimeRecorder } from '../uptime/recorder.ts'
 
 export interface CatalogInit {
   readonly state: RegistryState

@@ -11,10 +11,10 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import type { DormantStore } from '../engine/dormant-store.ts'
-import type { Fetcher } from '../replication/fetcher.ts'
-import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 import type { Directory } from '../catalog/directory.ts'
+import type { DormantStore } from '../engine/dormant-store.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
+import type { Fetcher } from '../replication/fetcher.ts'
 import type { EngineClient, Written } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 

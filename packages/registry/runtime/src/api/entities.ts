@@ -28,11 +28,11 @@ import {
   registrant,
   type ServiceProof,
 } from '@rollcall/protocol'
-import type { Fetcher } from '../replication/fetcher.ts'
+import type { Directory } from '../catalog/directory.ts'
 import type { SignatureVerifier } from '../engine/signature-verifier.ts'
+import type { Fetcher } from '../replication/fetcher.ts'
 import type { Projection } from '../search/projection.ts'
 import { deedOnEntity } from './deeds.ts'
-import type { Directory } from '../catalog/directory.ts'
 import type { EngineClient } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 import type { Views } from './views.ts'

@@ -11,8 +11,8 @@ import type {
   SessionInit,
 } from '@rollcall/core'
 import { type Beat, type BeatOutcome, beatCheck, type EntityId, recordIn, type Status } from '@rollcall/protocol'
-import type { Fetcher } from '../replication/fetcher.ts'
 import type { SignatureVerifier } from '../engine/signature-verifier.ts'
+import type { Fetcher } from '../replication/fetcher.ts'
 import type { EngineClient } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 import { type RejectedBeats, skewRejection, unsignedRejection } from './rejected-beats.ts'

@@ -13,9 +13,9 @@ import {
   type Result,
   recordWith,
 } from '@rollcall/protocol'
+import type { Directory } from '../catalog/directory.ts'
 import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 import { deedOnEntity } from './deeds.ts'
-import type { Directory } from '../catalog/directory.ts'
 import type { EngineClient } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 import type { Views } from './views.ts'

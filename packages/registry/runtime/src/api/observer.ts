@@ -13,8 +13,8 @@ import type {
   TransitionNote,
 } from '@rollcall/core'
 import { type EntityId, isDeveloperId, isServiceId, type SignedDecision, tokenIdOf } from '@rollcall/protocol'
-import type { Directory } from '../catalog/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
+import type { Directory } from '../catalog/directory.ts'
 
 export interface ObserverInit {
   readonly state: RegistryState

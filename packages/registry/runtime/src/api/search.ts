@@ -24,12 +24,12 @@ import {
   serviceIn,
 } from '@rollcall/protocol'
 import type { SearchQuery, SearchResult } from '@rollcall/search'
+import type { Directory } from '../catalog/directory.ts'
 import { meaningOf } from '../catalog/names.ts'
 import type { ClusterHealth } from '../problems/cluster-health.ts'
 import type { Peers } from '../replication/peers.ts'
 import type { Filters } from '../search/filters.ts'
 import type { Projection } from '../search/projection.ts'
-import type { Directory } from '../catalog/directory.ts'
 import { INDEX_INCOMPLETE, type Readiness } from './readiness.ts'
 import type { Views } from './views.ts'
 

@@ -22,10 +22,10 @@ import {
   serviceIn,
   serviceOf,
 } from '@rollcall/protocol'
+import type { Directory } from '../catalog/directory.ts'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 import { confirmationOfEntry, type EntryConfirmationInit } from '../replication/entry-confirmation.ts'
 import type { Fetcher } from '../replication/fetcher.ts'
-import type { SignatureVerifier } from '../engine/signature-verifier.ts'
-import type { Directory } from '../catalog/directory.ts'
 import type { EngineClient, Written } from './engine-client.ts'
 import type { Readiness } from './readiness.ts'
 

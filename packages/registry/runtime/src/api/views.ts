@@ -34,9 +34,9 @@ import {
   relayRootOf,
   tombstoneIn,
 } from '@rollcall/protocol'
+import type { Directory } from '../catalog/directory.ts'
 import { dormantCount } from '../problems/cluster-health.ts'
 import type { RuntimeSettings } from '../settings.ts'
-import type { Directory } from '../catalog/directory.ts'
 import type { RejectedBeats } from './rejected-beats.ts'
 
 /** Time during which an entity is shown as duplicate after a second process was detected, in thresholds. */

@@ -25,8 +25,8 @@ import {
   readAuditHead,
   utf8,
 } from '@rollcall/protocol'
-import type { SignatureVerifier } from './signature-verifier.ts'
 import { KeptHeads } from './kept-heads.ts'
+import type { SignatureVerifier } from './signature-verifier.ts'
 
 export interface AuditChainInit {
   readonly state: RegistryState

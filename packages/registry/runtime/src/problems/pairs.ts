@@ -3,28 +3,14 @@
  * But calls do not pass between them, and the cluster splits when that node stops.
  */
 
-import { isRefused, type ProblemFinding } from '@rollcall/core'
+import type { ProblemFinding } from '@rollcall/core'
 import type { NodeId } from '@rollcall/protocol'
 import { compareText, formatHostPort } from '@rollcall/protocol'
+import { unconnectedMembers } from '../replication/report-exchange.ts'
 import type { Sight } from './sight.ts'
 
 /** Pairs grow with the square of the members, and one closed port usually explains them all. */
 const NAMED_MAX = 10
-
-/** Returns the full members whose status arrives, although this node has no connection to them. */
-export const unconnectedMembers = ({
-  state,
-  mesh,
-  clock,
-}: Pick<Sight, 'state' | 'mesh' | 'clock'>): readonly NodeId[] => {
-  if (state.isEdge()) return []
-  const connected = new Set(mesh.connectedPeers())
-  return [...state.members.all()]
-    .filter((member) => member.status?.mode === 'full' && state.members.state(member, clock.monotonicMs()) === 'alive')
-    .filter(({ isLeaving }) => isLeaving !== true)
-    .map(({ id }) => id)
-    .filter((id) => !connected.has(id) && !isRefused(state, id))
-}
 
 /** Finds each pair that this node is part of, or that a peer reports. */
 export const unconnectedPairs = (sight: Sight): readonly ProblemFinding[] => {

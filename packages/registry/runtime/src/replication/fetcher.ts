@@ -16,10 +16,10 @@ import {
   parseJsonObject,
   readDeltas,
 } from '@rollcall/protocol'
+import { keysIn, type SignatureVerifier } from '../engine/signature-verifier.ts'
 import { type ContentExchange, namesContents } from './content-exchange.ts'
 import { EntryBatches, type EntryBatchesInit } from './entry-batches.ts'
 import { connectedFullNodes } from './full-nodes.ts'
-import { keysIn, type SignatureVerifier } from '../engine/signature-verifier.ts'
 import { activeBeat } from './sync/server.ts'
 
 /** Newest heartbeat known to the home node of an entity. Gossip does not carry every heartbeat. */

@@ -5,6 +5,7 @@ import {
   dueCutoffMs,
   isOpenToAll,
   isPrivate,
+  isRefused,
   type Log,
   type Mesh,
   mayBeServed,
@@ -21,7 +22,6 @@ import {
   REPORT_BYTES_MAX,
   type Report,
 } from '@rollcall/protocol'
-import { unconnectedMembers } from '../problems/pairs.ts'
 import type { RuntimeSettings } from '../settings.ts'
 import type { DormantSync } from './dormant-sync.ts'
 import { fingerprintsOfAccess } from './own-settings.ts'
@@ -47,6 +47,21 @@ export interface ReportExchangeInit {
 }
 
 const TIMEOUT_MS = 3_000
+
+/** Returns the full members whose status arrives, although this node has no connection to them. */
+export const unconnectedMembers = ({
+  state,
+  mesh,
+  clock,
+}: Pick<ReportExchangeInit, 'state' | 'mesh' | 'clock'>): readonly NodeId[] => {
+  if (state.isEdge()) return []
+  const connected = new Set(mesh.connectedPeers())
+  return [...state.members.all()]
+    .filter((member) => member.status?.mode === 'full' && state.members.state(member, clock.monotonicMs()) === 'alive')
+    .filter(({ isLeaving }) => isLeaving !== true)
+    .map(({ id }) => id)
+    .filter((id) => !connected.has(id) && !isRefused(state, id))
+}
 
 /** Returns the settings that must be equal on all nodes, by their names in the configuration. */
 export const sharedSettings = (settings: RuntimeSettings): Report['settings'] =>

@@ -32,8 +32,8 @@ import {
   type SignedRule,
 } from '@rollcall/protocol'
 import type { QueueSelection } from '../engine/inbox.ts'
-import { CONFIRM_MS } from './confirmations.ts'
 import type { SignatureVerifier } from '../engine/signature-verifier.ts'
+import { CONFIRM_MS } from './confirmations.ts'
 import { decodeSync, encodeSync, type SyncMessage } from './sync/messages.ts'
 
 export interface RuleSyncInit {

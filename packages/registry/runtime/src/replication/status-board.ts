@@ -14,10 +14,10 @@ import {
   sealEnvelope,
   signAuditHead,
 } from '@rollcall/protocol'
+import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 import type { RuntimeSettings } from '../settings.ts'
 import type { Agreement } from './agreement.ts'
 import type { Membership } from './membership.ts'
-import type { SignatureVerifier } from '../engine/signature-verifier.ts'
 
 export interface StatusInit {
   readonly state: RegistryState

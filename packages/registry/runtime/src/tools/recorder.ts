@@ -29,8 +29,8 @@ import {
   toolsMeaningOf,
   toolsSetAtMs,
 } from '@rollcall/protocol'
-import type { Directory } from '../catalog/directory.ts'
 import type { EventFeed } from '../api/event-feed.ts'
+import type { Directory } from '../catalog/directory.ts'
 import { headOf, memberIdsOf } from '../catalog/members.ts'
 import { RemovedServers } from './removed-servers.ts'
 import { RowWriter } from './row-writer.ts'

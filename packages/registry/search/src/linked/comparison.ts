@@ -3,11 +3,11 @@
  * (the impact of each word), so that another node can put them together with the rarities of several registries (X5).
  */
 import type { SearchStatistics } from '@rollcall/protocol'
-import type { Plan } from '../storage/plan.ts'
 import type { QueryTerms } from '../query/query-terms.ts'
-import { ALL_FIELDS, SKILL_FIELDS } from '../text/fields.ts'
 import { SAME_NAME_IMPACT } from '../ranking/score.ts'
 import type { Collection } from '../storage/collection.ts'
+import type { Plan } from '../storage/plan.ts'
+import { ALL_FIELDS, SKILL_FIELDS } from '../text/fields.ts'
 import { stem } from '../text/stem.ts'
 import { impactOfPayload } from '../text/terms.ts'
 import type { Variant } from '../text/variants.ts'

@@ -4,10 +4,10 @@ import { QUERY_WORDS_MAX } from '../limits.ts'
 import { EQUAL } from '../meaning/word-vectors.ts'
 import { wordsOf } from '../query/query-terms.ts'
 import { readQueryText, readSkills } from '../query/query-text.ts'
-import { IMPACT_MAX } from '../text/fields.ts'
 import { fitsWell } from '../ranking/fit.ts'
 import { ALIKE_MIN, relevance, SIMILAR, type Yardstick } from '../ranking/relevance.ts'
 import { wordWeight } from '../ranking/score.ts'
+import { IMPACT_MAX } from '../text/fields.ts'
 import { SKILL_PREFIX } from './comparison.ts'
 
 /** Hits of each registry among which the best sum of words is searched. A fixed number gives all pages the same scale. */

@@ -1,6 +1,6 @@
 /** The terms of a search that can be looked up in the bloom filter of another registry (X4). */
 import { parseServiceId, type SearchRequest } from '@rollcall/protocol'
-import { filterOf } from '../storage/plan.ts'
+import { filterOf } from '../query/planner.ts'
 import { readQueryText } from '../query/query-text.ts'
 import { stem } from '../text/stem.ts'
 import { toolTerm } from '../text/terms.ts'

@@ -9,7 +9,6 @@
  * so every posting must be read anyway.
  */
 import type { ServiceId } from '@rollcall/protocol'
-import { SKILL_FIELDS } from '../text/fields.ts'
 import type { Place, Ranking } from '../ranking/ranking.ts'
 import { leastWords, relevance, type Yardstick } from '../ranking/relevance.ts'
 import { placed } from '../ranking/score.ts'
@@ -17,10 +16,11 @@ import type { ServiceGroups } from '../ranking/services.ts'
 import { STANDING_MAX, seniority } from '../ranking/standing.ts'
 import { wordsWithTools } from '../ranking/tools.ts'
 import { INSTANCE, SUSPECT } from '../storage/flags.ts'
+import type { Filter, Plan, WeightedTerm } from '../storage/plan.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
 import type { Shard } from '../storage/shard.ts'
+import { SKILL_FIELDS } from '../text/fields.ts'
 import { impactOfPayload } from '../text/terms.ts'
-import type { Filter, Plan, WeightedTerm } from '../storage/plan.ts'
 
 /** Slots after which the ranking's floor is read again. It spares most later matches the ranking. */
 const BLOCK_SLOTS = 4096

@@ -3,11 +3,11 @@
 import { QUERY_WORDS_MAX } from '../limits.ts'
 import { wordWeight } from '../ranking/score.ts'
 import type { Collection } from '../storage/collection.ts'
+import type { WeightedTerm } from '../storage/plan.ts'
 import { stem } from '../text/stem.ts'
 import { newBudget, type Variant, variantsOf } from '../text/variants.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
 import { type Cursor, markOfTerm } from './cursor.ts'
-import type { WeightedTerm } from '../storage/plan.ts'
 import type { SearchQuery } from './query.ts'
 import { type QueryText, readSkills } from './query-text.ts'
 

@@ -3,12 +3,12 @@ import { WideMap } from '@rollcall/utils'
 import type { SearchDocument, SearchStatus } from '../document.ts'
 import type { WordVectors } from '../meaning/word-vectors.ts'
 import { Vocabulary } from '../text/vocabulary.ts'
-import { ToolIndex } from './tool-index.ts'
 import { SHARD_SLOTS } from './posting-lists.ts'
 import type { SavedDocuments, SavedPart, SavedTerms } from './saved.ts'
 import { Shard, type Shared } from './shard.ts'
 import { TermSums } from './term-sums.ts'
 import type { OnTerm } from './term-table.ts'
+import { ToolIndex } from './tool-index.ts'
 
 /** Location of a document. Its number is `shard number × SHARD_SLOTS + slot`. */
 export interface Location {

@@ -1,16 +1,4 @@
-import { TAGS_MAX } from '../limits.ts'
-import { type FlagTest, flagTest, INSTANCE } from '../storage/flags.ts'
-import {
-  categoryTerm,
-  developerTerm,
-  handleTerm,
-  labelTerm,
-  nameTerms,
-  serviceTerm,
-  tagTerm,
-  versionTerm,
-} from '../text/terms.ts'
-import type { SearchQuery } from '../query/query.ts'
+import type { FlagTest } from '../storage/flags.ts'
 
 export interface WeightedTerm {
   readonly term: string
@@ -41,23 +29,4 @@ export interface Plan {
   /** Day of which the standings count. */
   readonly day: number
   readonly skills: readonly WeightedTerm[]
-}
-
-const distinct = (terms: readonly string[]): string[] => [...new Set(terms.slice(0, TAGS_MAX))]
-
-/** `anyStatus`: ignores the status of the query, as lookups do. */
-export const filterOf = (query: Omit<SearchQuery, 'nowMs'>, anyStatus: boolean): Filter => {
-  const clauses: string[][] = []
-  const { categories = [], tags = [], allTags = [], labels = [], version = '' } = query
-  if (categories.length > 0) clauses.push(distinct(categories.map(categoryTerm)))
-  if (query.name !== undefined) clauses.push(nameTerms(query.name))
-  if (query.developerId !== undefined) clauses.push([developerTerm(query.developerId)])
-  if (query.developerHandle !== undefined) clauses.push([handleTerm(query.developerHandle)])
-  if (tags.length > 0) clauses.push(distinct(tags.map(tagTerm)))
-  if (version !== '') clauses.push([versionTerm(version)])
-  if (query.serviceId !== undefined) clauses.push([serviceTerm(query.serviceId)])
-  for (const term of new Set([...allTags.map(tagTerm), ...labels.map(labelTerm)])) clauses.push([term])
-  const tool = query.tool === undefined ? undefined : nameTerms(query.tool)
-  const { mask, wanted } = flagTest(anyStatus || query.status === 'any' ? undefined : query.status, query.type)
-  return { flags: { mask: query.isStandalone === true ? mask | INSTANCE : mask, wanted }, clauses, tool }
 }

@@ -1,20 +1,20 @@
 import type { ServiceId, ToolList } from '@rollcall/protocol'
 import type { SearchDocument, SearchStatus } from '../document.ts'
+import { newKernel } from '../kernel.ts'
 import { VectorColumn } from '../meaning/vector-column.ts'
 import { DIMENSIONS, type WordVectors } from '../meaning/word-vectors.ts'
-import { FIELDS } from '../text/fields.ts'
 import { idOrder } from '../ranking/id-order.ts'
 import { providerOf } from '../ranking/provider.ts'
 import { standingOf } from '../ranking/standing.ts'
+import { FIELDS } from '../text/fields.ts'
 import { documentTerms, eachWord, wholeTerms } from '../text/terms.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
-import type { IndexedList, ToolIndex } from './tool-index.ts'
 import { ACTIVE, DEVELOPER, INSTANCE, PRESENT, SERVICE, SUSPECT } from './flags.ts'
-import { newKernel } from '../kernel.ts'
 import { SHARD_SLOTS } from './posting-lists.ts'
 import { PART_SLOTS, type SavedDocuments, type SavedPart, type SavedTerms } from './saved.ts'
 import type { TermSums } from './term-sums.ts'
 import { type OnTerm, TermTable } from './term-table.ts'
+import type { IndexedList, ToolIndex } from './tool-index.ts'
 
 /** Objects that all shards use. `sums` is scratch space. */
 export interface Shared {

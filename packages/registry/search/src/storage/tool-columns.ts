@@ -1,9 +1,9 @@
-import { DIMENSIONS } from '../meaning/word-vectors.ts'
-import type { WeightedTerm } from './plan.ts'
 import { type Kernel, newKernel } from '../kernel.ts'
+import { DIMENSIONS } from '../meaning/word-vectors.ts'
 import { SHARD_SLOTS } from '../storage/posting-lists.ts'
 import { type OnTerm, TermTable } from '../storage/term-table.ts'
 import { impactOfPayload, packPayload, toolTerm } from '../text/terms.ts'
+import type { WeightedTerm } from './plan.ts'
 
 /** The kernel asks for a set of fields. Impacts of tools already include theirs. */
 const ANY_FIELD = 1

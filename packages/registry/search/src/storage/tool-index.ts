@@ -4,12 +4,13 @@
  */
 import { compareText, type ToolList, toolsByName } from '@rollcall/protocol'
 import { EQUAL, type WordVectors } from '../meaning/word-vectors.ts'
-import type { Plan, WeightedTerm } from './plan.ts'
-import { ALL_FIELDS } from '../text/fields.ts'
 import { relevance } from '../ranking/relevance.ts'
 import { listImpact, listSimilarity, listWords } from '../ranking/tools.ts'
 import { isWord, type OnTerm } from '../storage/term-table.ts'
+import { ALL_FIELDS } from '../text/fields.ts'
 import type { Vocabulary } from '../text/vocabulary.ts'
+import type { Plan, WeightedTerm } from './plan.ts'
+import { ToolColumns } from './tool-columns.ts'
 import {
   IMPACT_BITS,
   IMPACT_MASK,
@@ -20,7 +21,6 @@ import {
   shownOf,
   vectorOf,
 } from './tool-reading.ts'
-import { ToolColumns } from './tool-columns.ts'
 
 /** Tools that one hit names. */
 const MATCHED_MAX = 3

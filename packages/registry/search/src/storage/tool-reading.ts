@@ -1,8 +1,8 @@
 /** Reads a list of tools in small steps, because one list can have 1 MiB of text. */
 import { copyOf, cutText, isJsonObject, type Json, type Tool } from '@rollcall/protocol'
 import { unitVector, type WordVectors } from '../meaning/word-vectors.ts'
-import { impactOf, occurrenceWeight } from '../text/fields.ts'
 import { listImpactOf, TOOL_NAME, TOOL_TAGS, TOOL_TEXT } from '../ranking/tools.ts'
+import { impactOf, occurrenceWeight } from '../text/fields.ts'
 import { eachWord, nameTerms } from '../text/terms.ts'
 
 /** Characters of one step. Scripts without spaces take a few milliseconds. */

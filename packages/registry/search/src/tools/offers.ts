@@ -1,11 +1,11 @@
 /** Finds the lists of tools that active documents offer. Replicas share an offer, so that their tools are ranked once. */
 import type { EntityId } from '@rollcall/protocol'
 import type { SearchDocument } from '../document.ts'
-import { NAME_FIELD } from '../text/fields.ts'
 import type { Collection } from '../storage/collection.ts'
 import { payloadOf, slotOf } from '../storage/posting-lists.ts'
 import type { Shard } from '../storage/shard.ts'
 import type { IndexedList } from '../storage/tool-index.ts'
+import { NAME_FIELD } from '../text/fields.ts'
 
 export interface Offer {
   readonly list: IndexedList

@@ -1,15 +1,15 @@
 /** Ranks single tools by the scores in the columns. */
 import { compareText, type EntityId } from '@rollcall/protocol'
 import { EQUAL } from '../meaning/word-vectors.ts'
-import type { Plan } from '../storage/plan.ts'
-import { IMPACT_MAX } from '../text/fields.ts'
 import type { Best } from '../ranking/fit.ts'
 import { ALIKE_MIN, SIMILAR, SIMILAR_BY_PARTS, WORDS_SCORE } from '../ranking/relevance.ts'
 import { WEIGHT_SCALE } from '../ranking/score.ts'
 import { SERVICE_NAME_IMPACT } from '../ranking/tools.ts'
-import { idsOf, type Offer } from './offers.ts'
-import type { MatchedTool } from '../storage/tool-reading.ts'
+import type { Plan } from '../storage/plan.ts'
 import type { ToolColumns } from '../storage/tool-columns.ts'
+import type { MatchedTool } from '../storage/tool-reading.ts'
+import { IMPACT_MAX } from '../text/fields.ts'
+import { idsOf, type Offer } from './offers.ts'
 
 export interface ToolMatch {
   readonly name: string

@@ -29,7 +29,6 @@ import {
   tombstoneFields,
 } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import type { SubmittedRequest } from '../world/ledger.ts'
 import type { SentMessage } from '../network/sim-network.ts'
 import { pick } from '../random.ts'
 import { deltasOf, type GossipArchive } from './gossip-archive.ts'
@@ -48,6 +47,13 @@ export type Attack =
   | { readonly way: 'report'; readonly report: Report }
   /** An API request, which anyone who can reach a node may send. */
   | { readonly way: 'request'; readonly request: SubmittedRequest }
+
+/** Request of an owner to a node. */
+export interface SubmittedRequest {
+  readonly id: EntityId
+  readonly operation: Operation
+  readonly atMs: number
+}
 
 export interface AttackContext {
   readonly signer: MemberSigner

@@ -1,7 +1,7 @@
 import type { EffectivePolicy } from '@rollcall/core'
 import type { PolicySettings } from '@rollcall/protocol'
+import type { PolicyApplication } from '../world/control-changes.ts'
 import type { SimNode } from '../world/sim-node.ts'
-import type { PolicyApplication } from '../workload/policy-workload.ts'
 import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 

@@ -1,6 +1,6 @@
 import type { SignedChild } from '@rollcall/protocol'
+import type { Family, TokenRevocation } from '../world/control-changes.ts'
 import type { SimNode } from '../world/sim-node.ts'
-import type { Family, TokenRevocation } from '../workload/token-workload.ts'
 import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 

@@ -1,6 +1,7 @@
 import { setsRule, storedKeyOf } from '@rollcall/protocol'
+import { DISABLES } from '../workload/rule-workload.ts'
+import type { RuleChange } from '../world/control-changes.ts'
 import type { SimNode } from '../world/sim-node.ts'
-import { DISABLES, type RuleChange } from '../workload/rule-workload.ts'
 import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 

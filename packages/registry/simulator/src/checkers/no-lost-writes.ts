@@ -1,5 +1,5 @@
-import { type Acknowledged, contains, isAfter } from '../world/ledger.ts'
 import { entryOn, entryOnDisk } from '../world/entries.ts'
+import { type Acknowledged, contains, isAfter } from '../world/ledger.ts'
 import type { SimNode } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'

@@ -1,7 +1,7 @@
 import type { RegistryState } from '@rollcall/core'
 import { type EntityId, type EntityRecord, recordIn } from '@rollcall/protocol'
-import type { SimNode } from '../world/sim-node.ts'
 import { WORDS } from '../workload/words.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
 import type { Checker, CheckerKind } from './checker.ts'
 

@@ -1,8 +1,8 @@
 /** Workload on one side of a partition: all kinds of changes, through the registry API of its nodes. */
 import type { Operation } from '@rollcall/protocol'
-import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { Agent } from '../workload/agent.ts'
 import { submitAndRecord } from '../workload/submit.ts'
+import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
 import type { Population } from './population.ts'
 

@@ -1,8 +1,8 @@
 import { CHECKERS } from '../checkers/index.ts'
 import { type Outcome, runHistory } from '../history.ts'
+import type { Mutation } from '../world/mutation.ts'
 import { DISK_MUTATIONS } from './disk-mutations.ts'
 import { MESSAGE_MUTATIONS } from './message-mutations.ts'
-import type { Mutation } from '../world/mutation.ts'
 import { STATE_MUTATIONS } from './state-mutations.ts'
 
 /** All mutations, at least one for every checker, to prove that the checker can fail. */

@@ -1,8 +1,8 @@
 /** Random actions of an agent: registers, starts, stops, moves, runs twice, updates, deregisters. */
 import type { EntityId } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import type { SimNode } from '../world/sim-node.ts'
 import { pick, waitMs } from '../random.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import type { SimEntity, World } from '../world/world.ts'
 import type { Agent } from './agent.ts'
 import { Instance } from './instance.ts'

@@ -1,8 +1,8 @@
 /** Owner of an entity. Submits operations with random content and records them in the ledger. */
 import type { Operation } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import type { SimNode } from '../world/sim-node.ts'
 import { pick } from '../random.ts'
+import type { SimNode } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
 import type { Agent } from './agent.ts'
 import { type SubmitOutcome, submitAndRecord } from './submit.ts'

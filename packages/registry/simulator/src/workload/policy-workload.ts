@@ -7,17 +7,9 @@ import {
   signDecision,
 } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
-import { LOST, type SimNode } from '../world/sim-node.ts'
 import { pick, waitMs } from '../random.ts'
+import { LOST } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
-
-export interface PolicyApplication {
-  readonly id: string
-  readonly settings: PolicySettings
-  readonly replaces: readonly string[]
-  readonly node: SimNode
-  isAcknowledged: boolean
-}
 
 const ISSUER = { issuer: 'https://login.example.org', audiences: ['rollcall'], keysUrl: '' }
 

@@ -4,20 +4,11 @@ import type { RulePlan } from '@rollcall/core'
 import { type Disable, endRule, ok, type Result, ruleOf, setRule } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { NO_FAULTS } from '../faults.ts'
-import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { PlanOptions } from '../plan.ts'
 import { pick, waitMs } from '../random.ts'
+import type { RuleChange } from '../world/control-changes.ts'
+import { LOST } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
-
-export interface RuleChange {
-  readonly rule: Disable
-  /** Otherwise it enables. */
-  readonly disables: boolean
-  readonly node: SimNode
-  /** The earlier changes of this rule that its node knew, directly or through a later one. */
-  readonly seen: ReadonlySet<RuleChange>
-  isAcknowledged: boolean
-}
 
 export const DISABLES: readonly Disable[] = ['delete', 'refund'].map((tools) => ({
   kind: 'disable',

@@ -8,7 +8,6 @@ import {
   ok,
   type Result,
   type Rule,
-  type SignedChild,
   setRule,
   signChild,
   signDecision,
@@ -16,27 +15,11 @@ import {
 } from '@rollcall/protocol'
 import type { SeededRandom } from '@rollcall/testkit'
 import { NO_FAULTS } from '../faults.ts'
-import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { PlanOptions } from '../plan.ts'
 import { pick, waitMs } from '../random.ts'
+import type { Family } from '../world/control-changes.ts'
+import { LOST, type SimNode } from '../world/sim-node.ts'
 import type { World } from '../world/world.ts'
-
-/** A parent, and all that was asked for it at any node. */
-export interface Family {
-  readonly id: string
-  /** Those that a node has acknowledged. */
-  readonly children: SignedChild[]
-  readonly successors: { readonly id: string; readonly keptChildren: readonly string[] }[]
-  readonly revocations: TokenRevocation[]
-}
-
-export interface TokenRevocation {
-  /** The parent, or one of its children. */
-  readonly id: string
-  readonly isAcknowledged: boolean
-  /** The successors and children that its node knew of. */
-  readonly known: readonly string[]
-}
 
 export const CONTESTED_TOKENS: PlanOptions = {
   profile: 'fast',

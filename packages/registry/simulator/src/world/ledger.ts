@@ -4,6 +4,7 @@
  */
 import { compareStandings, newestOperationMs } from '@rollcall/core'
 import type { Beat, BeatOutcome, EntityId, Entry, Operation } from '@rollcall/protocol'
+import type { SubmittedRequest } from '../byzantine/attacks.ts'
 import { covers, entryOn, entryOnDisk } from './entries.ts'
 import type { SimNode } from './sim-node.ts'
 import type { Watcher } from './watch.ts'
@@ -26,13 +27,6 @@ export interface Acknowledged {
   isExempt: boolean
   /** The clock of its node was behind by more than the skew. */
   readonly hadSlowClock: boolean
-}
-
-/** Request of an owner to a node. */
-export interface SubmittedRequest {
-  readonly id: EntityId
-  readonly operation: Operation
-  readonly atMs: number
 }
 
 export interface Acceptance {

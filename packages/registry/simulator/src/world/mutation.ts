@@ -1,8 +1,8 @@
 import type { Mesh, Store } from '@rollcall/core'
 import type { Verifier } from '@rollcall/protocol'
 import type { RuntimeInside, RuntimeSettings } from '@rollcall/runtime'
-import type { SimNode } from './sim-node.ts'
 import type { PlanOptions } from '../plan.ts'
+import type { SimNode } from './sim-node.ts'
 
 /**
  * Bug injected from outside to test a checker: a wrapped port, a changed setting or a replaced method. Production code has no

@@ -5,11 +5,11 @@ import { createRuntime, type Runtime } from '@rollcall/runtime'
 import { type ClockView, MemoryDisk, MemoryStore, type SeededRandom } from '@rollcall/testkit'
 import { Gate } from '../engine/gate.ts'
 import { ProcessClock } from '../engine/process-clock.ts'
-import type { World } from './world.ts'
 import { copyDisk } from './disk-copy.ts'
 import { SimMesh } from './sim-mesh.ts'
 import { SimMetrics } from './sim-metrics.ts'
 import { SimStore } from './sim-store.ts'
+import type { World } from './world.ts'
 
 /** Result of a call whose process ended before it responded. */
 export const LOST: unique symbol = Symbol('lost')

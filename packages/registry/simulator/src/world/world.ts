@@ -1,23 +1,20 @@
 /** Simulated world: clock, random streams, network, nodes, entities and watchers. */
 
-import type { Beat, EntityId } from '@rollcall/protocol'
+import type { Beat, EntityId, NodeId } from '@rollcall/protocol'
 import type { RuntimeSettings } from '@rollcall/runtime'
 import { ManualClock, SeededRandom } from '@rollcall/testkit'
-import type { ByzantinePeer } from '../byzantine-peer.ts'
 import { settled } from '../engine/settle.ts'
 import { Keyring } from '../keyring.ts'
-import { Ledger } from './ledger.ts'
-import type { Mutation } from './mutation.ts'
-import { Paths } from './paths.ts'
 import { SimNetwork } from '../network/sim-network.ts'
-import { SimNode } from './sim-node.ts'
-import type { Watcher } from './watch.ts'
 import type { Plan } from '../plan.ts'
 import { Tally } from '../tally.ts'
 import { Trace } from '../trace.ts'
-import type { PolicyApplication } from '../workload/policy-workload.ts'
-import type { RuleChange } from '../workload/rule-workload.ts'
-import type { Family } from '../workload/token-workload.ts'
+import type { Family, PolicyApplication, RuleChange } from './control-changes.ts'
+import { Ledger } from './ledger.ts'
+import type { Mutation } from './mutation.ts'
+import { Paths } from './paths.ts'
+import { SimNode } from './sim-node.ts'
+import type { Watcher } from './watch.ts'
 
 /** Violation that ended a history. */
 export interface Failure {
@@ -57,7 +54,7 @@ export class World {
   readonly network: SimNetwork
   readonly nodes: SimNode[] = []
   /** Peers with a certificate of another cluster. */
-  readonly outsiders: ByzantinePeer[] = []
+  readonly outsiders: { readonly name: string; readonly links: readonly NodeId[] }[] = []
   readonly ledger: Ledger
   readonly ruleChanges: RuleChange[] = []
   readonly families: Family[] = []

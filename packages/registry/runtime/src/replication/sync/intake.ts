@@ -3,8 +3,8 @@ import type { Log, Metrics, RegistryInput } from '@rollcall/core'
 import type { Delta, NodeId } from '@rollcall/protocol'
 import type { FairQueue } from '../../engine/fair-queue.ts'
 import type { QueueSelection } from '../../engine/inbox.ts'
-import { type ContentExchange, namesContents } from '../content-exchange.ts'
 import { keysIn, type SignatureVerifier } from '../../engine/signature-verifier.ts'
+import { type ContentExchange, namesContents } from '../content-exchange.ts'
 import { slices } from './batches.ts'
 
 export interface IntakeInit {
