@@ -66,9 +66,8 @@ export class BenchNode {
     )
   }
 
-  async start(options: { readonly join: readonly string[]; readonly cut?: readonly number[] }): Promise<this> {
+  async start(options: { readonly join: readonly string[] }): Promise<this> {
     this.#process = new CommandProcess(pathToFileURL(join(this.root, PROGRAM)))
-    if (options.cut !== undefined) await this.cut(options.cut)
     const { join: peers } = options
     this.#started = await this.#do<NodeStarted>({
       type: 'start',
@@ -99,10 +98,6 @@ export class BenchNode {
   /** Returns the time at which each entity was found active on this node, in milliseconds of the monotonic clock. */
   async activations(): Promise<Readonly<Record<string, number>>> {
     return (await this.#do<{ readonly atMs: Record<string, number> }>({ type: 'activations' })).atMs
-  }
-
-  async cut(ports: readonly number[]): Promise<void> {
-    await this.#do({ type: 'cut', ports })
   }
 
   async sendPings(areSent: boolean): Promise<void> {
@@ -156,10 +151,6 @@ export class BenchNodes {
     await rm(this.#folder, { recursive: true, force: true })
   }
 }
-
-/** Waits until this node is connected to another. Resolves with the elapsed milliseconds. */
-export const untilLinked = async (node: BenchNode, ms: number): Promise<number> =>
-  (await until(ms, 'a link', async () => (await node.state()).connected > 0)).tookMs
 
 /** Interval between polls. Polling every 25 ms used about 5 % of the CPU time of the nodes. */
 const POLL_MS = 100

@@ -3,7 +3,6 @@ import { bridge } from './calls/bridge.ts'
 import { callers } from './calls/callers.ts'
 import { commands } from './calls/commands.ts'
 import { conformance } from './calls/conformance.ts'
-import { cost } from './calls/cost.ts'
 import { flood } from './calls/flood.ts'
 import { frameworks } from './calls/frameworks.ts'
 import { gateways } from './calls/gateways.ts'
@@ -12,13 +11,11 @@ import { guards } from './calls/guards.ts'
 import { kills } from './calls/kills.ts'
 import { loginConformance } from './calls/login-conformance.ts'
 import { logins } from './calls/logins.ts'
-import { publicServers } from './calls/public-servers.ts'
 import { rekey } from './calls/rekey.ts'
 import { rules } from './calls/rules.ts'
 import { selection } from './calls/selection.ts'
 import { speed } from './calls/speed.ts'
 import { taskKills } from './calls/task-kills.ts'
-import { watcherMemory } from './calls/watcher-memory.ts'
 import { editors } from './editors/editors.ts'
 
 export const calls = [
@@ -34,18 +31,6 @@ export const calls = [
     argument: 'VERSION',
     what: 'calls and a disable while another caller floods the node with searches, beside a release',
     run: flood,
-  },
-  {
-    name: 'call-cost',
-    argument: 'VERSION',
-    what: 'CPU time of node and watcher for small and large results, beside a release; above 1, the checkout takes less',
-    run: cost,
-  },
-  {
-    name: 'watcher-memory',
-    argument: 'VERSION',
-    what: 'a watcher with ten callable servers, beside that of a release; above 1, the checkout is smaller',
-    run: watcherMemory,
   },
   {
     name: 'calls-kills',
@@ -98,5 +83,4 @@ export const calls = [
   },
   { name: 'commands', what: 'CPU time of short commands, beside an empty program', run: commands },
   { name: 'editors', what: 'four real editors with the entries of `rollcall connect`', run: editors },
-  { name: 'calls-public', what: 'the official MCP clients with six public servers', run: publicServers },
 ]

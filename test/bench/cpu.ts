@@ -50,9 +50,3 @@ export const residentBytesOfTree = (pid: number): number => {
   }
   return own + shared
 }
-
-/** Returns the resident memory of a process without mapped files, whose pages are a cache. Undefined without /proc. */
-export const anonymousBytesOf = (pid: number): number | undefined => {
-  const kilobytes = /RssAnon:\s+(\d+)/.exec(readProc(`${pid}/status`) ?? '')?.[1]
-  return kilobytes === undefined ? undefined : 1_024 * Number(kilobytes)
-}

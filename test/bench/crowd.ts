@@ -1,21 +1,18 @@
-/** Connects 10,000 instances to one of three nodes with default times, and counts false suspicions or kills that node. */
+/** Connects 10,000 instances to one of three nodes with default times, and counts false suspicions. */
 import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { areEqual } from '../e2e/support/cluster-view.ts'
 import { metricsOf } from '../e2e/support/metrics.ts'
-import { Cluster, type NodeProcess } from '../e2e/support/node-process.ts'
 import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
-import { inTurns } from './in-turns.ts'
 import { CommandProcess } from './load/command-process.ts'
 import type { CrowdCommand } from './load/crowd.ts'
 
 const SERVICES = 2_000
 const INSTANCES_EACH = 5
 const COUNT = SERVICES * INSTANCES_EACH
-const LOOK_UP = '… slowest look-up at the others'
 const INTERVAL_MS = 30_000
 /** A socket with this many instances is never silent long enough for a ping. */
 const SHARED = 20
@@ -26,16 +23,14 @@ const NO_LIMITS = [
   'limits.sockets_per_address=0',
 ]
 
-type AnyNode = BenchNode | NodeProcess
+const read = async <T>(node: BenchNode, path: string): Promise<T> => (await fetch(node.url + path)).json() as Promise<T>
 
-const read = async <T>(node: AnyNode, path: string): Promise<T> => (await fetch(node.url + path)).json() as Promise<T>
-
-const sumOf = async (nodes: readonly AnyNode[], metric: string): Promise<number> => {
+const sumOf = async (nodes: readonly BenchNode[], metric: string): Promise<number> => {
   const samples = (await Promise.all(nodes.map((node) => metricsOf(node.url)))).flatMap((metrics) => [...metrics])
   return samples.reduce((sum, [name, value]) => (name.replace(/\{.*/, '') === metric ? sum + value : sum), 0)
 }
 
-const suspicions = (nodes: readonly AnyNode[]): Promise<number> => sumOf(nodes, 'rollcall_suspicions_total')
+const suspicions = (nodes: readonly BenchNode[]): Promise<number> => sumOf(nodes, 'rollcall_suspicions_total')
 
 /** Returns the share of one core that the node uses, in percent. */
 const cpuShare = async (node: BenchNode, ms: number): Promise<number> => {
@@ -73,37 +68,14 @@ const routesWhileBusy = async (nodes: readonly BenchNode[], ms: number): Promise
   return least
 }
 
-const attached = async (node: AnyNode): Promise<number> => {
+const attached = async (node: BenchNode): Promise<number> => {
   type Line = { readonly self: boolean; readonly attached_entities: number | null }
   const { nodes } = await read<{ readonly nodes: readonly Line[] }>(node, '/v1/cluster')
   return nodes.find(({ self }) => self)?.attached_entities ?? 0
 }
 
-const killNode = async ([killed, ...others]: readonly NodeProcess[]): Promise<Figure[]> => {
-  const before = await suspicions(others)
-  await killed?.kill()
-  let longestMs = 0
-  const { tookMs } = await until(180_000, 'all instances connected to the other nodes', async () => {
-    const startedMs = performance.now()
-    await Promise.all(others.map((node) => read(node, '/v1/services/service-0')))
-    longestMs = Math.max(longestMs, performance.now() - startedMs)
-    await pause(250)
-    return (await sumOf(others, 'rollcall_sessions')) >= COUNT && (await sumOf(others, 'rollcall_suspects')) === 0
-  })
-  return [
-    {
-      what: 'node killed: all connected elsewhere, and none suspect',
-      value: tookMs / 1_000,
-      unit: 's',
-      goal: { is: 'at most', value: 30 },
-    },
-    { what: LOOK_UP, value: longestMs, unit: 'ms' },
-    { what: '… suspicions at the others', value: (await suspicions(others)) - before, unit: '' },
-  ]
-}
-
 /** Registers the instances. Returns a function that attaches them all to the first node. */
-const startCrowd = async (ending: AsyncDisposableStack, nodes: readonly AnyNode[]) => {
+const startCrowd = async (ending: AsyncDisposableStack, nodes: readonly BenchNode[]) => {
   const crowd = new CommandProcess<CrowdCommand>(new URL('./load/crowd.ts', import.meta.url))
   ending.defer(() => crowd.end())
   for (const node of nodes) await until(60_000, 'a ready node', async () => (await fetch(`${node.url}/ready`)).ok)
@@ -154,20 +126,4 @@ export const crowd: Bench = {
   name: 'crowd',
   what: 'suspicions and pings with 10 000 connected instances',
   run,
-}
-
-export const crowdKill: Bench = {
-  name: 'crowd-kill',
-  argument: 'VERSION',
-  what: 'the death of a node with 10 000 connected instances, beside a release',
-  run: (options) =>
-    inTurns(options, { [LOOK_UP]: 0.1 }, async (program: string) => {
-      await using ending = new AsyncDisposableStack()
-      const cluster = ending.adopt(await Cluster.start(0, NO_LIMITS), (all) => all.stop())
-      while (cluster.nodes.length < 3) await cluster.add({ program })
-      await cluster.connected()
-      const connect = await startCrowd(ending, cluster.nodes)
-      await connect(1)
-      return await killNode(cluster.nodes)
-    }),
 }

@@ -7,8 +7,7 @@ import { Developer } from '../../packages/registry/runtime/test/support/develope
 import { freePort } from '../e2e/support/free-port.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
-import { entitySigner, registered } from './seed/entity.ts'
-import { beatRow } from './seed/split.ts'
+import { beatRow, entitySigner, registered } from './seed/entity.ts'
 import { writeStore } from './seed/stores.ts'
 
 const SETTINGS = [

@@ -13,75 +13,43 @@
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseOptions } from '../../scripts/options.ts'
 import { against } from './against.ts'
-import { alerts } from './alerts.ts'
 import { type Bench, type Figure, isReached } from './bench.ts'
 import { calls } from './calls.ts'
-import { churn } from './churn.ts'
-import { crowd, crowdKill } from './crowd.ts'
+import { crowd } from './crowd.ts'
 import { day } from './day.ts'
 import { dns } from './dns.ts'
 import { failover } from './failover.ts'
-import { files } from './files.ts'
 import { findModel } from './find-model.ts'
 import { findQuality, findTools } from './find-tools.ts'
-import { firstPage } from './first-page.ts'
-import { fleet } from './fleet.ts'
-import { growth } from './growth.ts'
-import { healing } from './heal.ts'
 import { instructions } from './instructions.ts'
-import { links } from './links.ts'
-import { lists } from './lists.ts'
 import { lookup } from './lookup.ts'
-import { firstStart, million } from './million.ts'
+import { million } from './million.ts'
 import { overload } from './overload.ts'
 import { propagation } from './propagation.ts'
-import { relay } from './relay.ts'
 import { renewals } from './renewals.ts'
 import { rivals } from './rivals.ts'
 import { scale } from './scale.ts'
-import { search } from './search.ts'
-import { soak } from './soak.ts'
 import { sweep } from './sweep.ts'
-import { syncDiff } from './sync-diff.ts'
-import { syncEqual } from './sync-equal.ts'
-import { tokens } from './tokens.ts'
 
 const BENCHES: readonly Bench[] = [
-  syncEqual,
-  syncDiff,
-  healing,
   overload,
   propagation,
   renewals,
   rivals,
   against,
   instructions,
-  growth,
   sweep,
   scale,
-  search,
-  links,
   million,
-  firstStart,
-  firstPage,
-  lists,
   dns,
   lookup,
-  tokens,
-  soak,
   day,
-  churn,
-  fleet,
-  files,
   crowd,
-  crowdKill,
   failover,
-  relay,
   ...calls,
   findTools,
   findQuality,
   findModel,
-  alerts,
 ]
 
 const machine = () => ({

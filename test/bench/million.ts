@@ -2,7 +2,6 @@
  * Measures one node with a million active entities, most of them at other nodes: its start, its memory, and searches while 20 000
  * agents send it heartbeats.
  */
-import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -15,11 +14,10 @@ import { until } from '../e2e/support/wait.ts'
 import type { Bench, BenchOptions, Figure } from './bench.ts'
 import { type BenchNode, BenchNodes } from './bench-node.ts'
 import { type Side, withBothTrees } from './bundles.ts'
-import { inTurns, withLoneNode } from './in-turns.ts'
 import type { BeatsInput, BeatsOutput } from './load/beats.ts'
 import { inOtherProcess } from './load/other-process.ts'
 import { besideRelease } from './ratios.ts'
-import { searchTimes } from './search.ts'
+import { searchTimes } from './search-times.ts'
 import { AgentTexts, typedQueries } from './seed/agent-texts.ts'
 import { registered, registeredBy } from './seed/entity.ts'
 import { copyEntries, storedIds, writeStore } from './seed/stores.ts'
@@ -188,23 +186,4 @@ export const million: Bench = {
   argument: 'VERSION',
   what: 'one node with a million entities, beside a release: start, memory, searches while 20 000 agents send heartbeats',
   run: (options) => withBothTrees(options.argument ?? '', (sides) => compare(sides, options)),
-}
-
-const UNTIL_SEARCHES = 'start until searches are answered'
-
-export const firstStart: Bench = {
-  name: 'first-start',
-  argument: 'VERSION',
-  what: 'the start of a node with a million entities and no saved search index, beside a release',
-  run: (options) =>
-    inTurns(options, { [UNTIL_SEARCHES]: 0.5 }, (command: string, root: string) =>
-      withLoneNode(command, SETTINGS, async (node) => {
-        await copyEntries(await largeStore(options.quick ? 100_000 : 1_000_000, options.say), node.dataDir, root)
-        const startedMs = performance.now()
-        await node.start(900_000)
-        const { ok } = await fetch(`${node.url}/v1/search?q=weather`)
-        assert.ok(ok, 'a node that has started answers searches')
-        return [{ what: UNTIL_SEARCHES, value: (performance.now() - startedMs) / 1_000, unit: 's' }]
-      }),
-    ),
 }

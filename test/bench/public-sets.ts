@@ -1,9 +1,15 @@
 /** Public judged sets, which are not part of this repository. Each is a folder with `documents.jsonl` and `queries.jsonl`. */
 import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { compareText, type EntityId, hashOfTools, type Tool } from '@rollcall/protocol'
 import { SearchIndex, type SearchResult } from '@rollcall/search'
-import { linesOf } from './judged.ts'
+
+const linesOf = <T>(path: string): T[] =>
+  readFileSync(path, 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as T)
 
 export interface PublicDocument {
   readonly id: string

@@ -1,6 +1,4 @@
-/**
- * Runs a node, started as the command starts it, with a monitor of its event loop and a switch that cuts links to other nodes.
- */
+/** Runs a node, started as the command starts it, with monitors of its event loop and of its links to other nodes. */
 
 import diagnostics from 'node:diagnostics_channel'
 import { Socket } from 'node:net'
@@ -10,8 +8,6 @@ import { StallMonitor, type Stalls } from './stalls.ts'
 
 export type NodeCommand =
   | { readonly type: 'start'; readonly options: NodeOptions }
-  /** Closes the links to these ports and prevents new ones. An empty list restores all links. */
-  | { readonly type: 'cut'; readonly ports: readonly number[] }
   /** Without them, each ping counts as answered and never reaches the socket. */
   | { readonly type: 'pings'; readonly areSent: boolean }
   | { readonly type: 'state' }
@@ -47,22 +43,16 @@ export interface NodeLook extends Stalls {
   readonly linkBytes: Readonly<Record<number, number>>
 }
 
-/** Tracks and cuts the links that this process dialed. */
+/** Tracks the links that this process dialed. */
 class Links {
   readonly #sockets = new Map<Socket, number>()
   readonly #ended = new Map<number, number>()
-  #cut: ReadonlySet<number> = new Set()
 
   constructor() {
     diagnostics.subscribe('net.client.socket', (message) => {
       const socket = typeof message === 'object' && message !== null && 'socket' in message ? message.socket : undefined
       if (socket instanceof Socket) this.#watch(socket)
     })
-  }
-
-  cut(ports: readonly number[]): void {
-    this.#cut = new Set(ports)
-    for (const [socket, port] of this.#sockets) this.#closeIfCut(socket, port)
   }
 
   /** Returns the bytes in both directions by port. */
@@ -80,12 +70,7 @@ class Links {
         this.#sockets.delete(socket)
         this.#ended.set(port, (this.#ended.get(port) ?? 0) + bytesOf(socket))
       })
-      this.#closeIfCut(socket, port)
     })
-  }
-
-  #closeIfCut(socket: Socket, port: number): void {
-    if (this.#cut.has(port)) socket.destroy(new Error('link cut by the benchmark'))
   }
 }
 
@@ -148,9 +133,6 @@ const execute = async (command: NodeCommand): Promise<object> => {
   switch (command.type) {
     case 'start':
       return start(command.options)
-    case 'cut':
-      links.cut(command.ports)
-      return {}
     case 'pings':
       WebSocket.prototype.ping = command.areSent ? ping : answerPing
       return {}

@@ -27,11 +27,11 @@ const measure = async (root: string, token: string, { quick }: BenchOptions): Pr
   const done = await runLanes(lanes, seconds)
   const caller = new Caller(token)
   try {
-    await caller.transfer(root, 'down', 20 * MIB)
+    await caller.download(root, 20 * MIB)
     return [
       { what: 'small calls', value: done.answered / done.seconds, unit: '/s' },
       ...(done.failed > 0 ? [{ what: 'small calls, failed or rejected', value: done.failed, unit: '' } as const] : []),
-      { what: 'download', value: await caller.transfer(root, 'down', (quick ? 40 : 200) * MIB), unit: 'MiB/s' },
+      { what: 'download', value: await caller.download(root, (quick ? 40 : 200) * MIB), unit: 'MiB/s' },
     ]
   } finally {
     caller.close()
@@ -55,7 +55,7 @@ export const measureTunnels = async (options: BenchOptions): Promise<Map<string,
   const programs = new Programs(dirname(dataDir))
   try {
     const token = await callTokenAt(url, join(dirname(dataDir), 'cluster.key'))
-    const port = Number((await programs.helper('server')).lines[0])
+    const port = await programs.server()
     programs.expose(port, url)
     const results = new Map([['rollcall', await measure(await exposedRoot(url, token), token, options)]])
     const chisel = installed('chisel')

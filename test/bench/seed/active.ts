@@ -1,10 +1,9 @@
 import { putClock, putEntry, type StoreOp } from '@rollcall/core'
 import { type EntityRecord, entryDelta, type NodeId } from '@rollcall/protocol'
 import { AgentTexts } from './agent-texts.ts'
-import { registered } from './entity.ts'
-import { beatRow } from './split.ts'
+import { beatRow, registered } from './entity.ts'
 
-/** `lists` asks for one page with each. The first half compiles the code and is not measured. */
+/** Maximum records that are kept for the caller. */
 const SERVERS_MAX = 2_000
 
 /** Yields active entities. Every tenth speaks MCP and every fifth A2A. Keeps the first that speak MCP in `servers`. */

@@ -1,5 +1,6 @@
 /** Creates signed entities in bulk, equal to those registered over HTTP. */
 import { createHash } from 'node:crypto'
+import { putBeat, type StoreOp } from '@rollcall/core'
 import { nativeSigner } from '@rollcall/identity/node'
 import {
   type Beat,
@@ -8,16 +9,14 @@ import {
   formatKey,
   type JsonObject,
   makeRecord,
-  makeTombstone,
+  type NodeId,
   nativeOperationBytes,
   nativePayload,
   type Operation,
   type OperationKind,
   parseBeatTime,
   type Result,
-  recordWith,
   type Signer,
-  type Tombstone,
   utf8,
 } from '@rollcall/protocol'
 
@@ -71,26 +70,8 @@ export const registeredBy = (signer: Signer, body: JsonObject, wallMs: number): 
   return whole(makeRecord({ id, publicKey: signer.publicKey, operations }))
 }
 
-/** Returns the summary that a later update sets. */
-export const otherSummary = (number: number, wallMs = 0): JsonObject => ({
-  summary: words(number, `summary at ${wallMs}`, 12).join(' '),
-})
-
-/** Returns the record of entity `number` with a summary updated at `wallMs`. */
-export const updated = (record: EntityRecord, number: number, wallMs: number): EntityRecord => {
-  const body = { entity_id: record.id, ...otherSummary(number, wallMs) }
-  return whole(recordWith(record, [signed(entitySigner(number), 'update', body, wallMs)]))
-}
-
-/** Returns the tombstone of entity `number`, deregistered at `wallMs`. */
-export const deregistered = (record: EntityRecord, number: number, wallMs: number): Tombstone => {
-  const { id, publicKey } = record
-  const operation = signed(entitySigner(number), 'deregister', { entity_id: id }, wallMs)
-  return whole(makeTombstone({ id, publicKey, operation, registration: undefined }))
-}
-
 /** Returns a heartbeat of entity `number` in Zynd's form, which is valid on every node. */
-export const beatOf = (number: number, wallMs: number): Beat => {
+const beatOf = (number: number, wallMs: number): Beat => {
   const text = new Date(wallMs).toISOString()
   const timeMs = parseBeatTime(text) ?? wallMs
   return {
@@ -102,3 +83,9 @@ export const beatOf = (number: number, wallMs: number): Beat => {
     signature: entitySigner(number).sign(utf8(text)),
   }
 }
+
+/** Returns the row that every node stores for a beat gossiped by `home`. */
+export const beatRow = (
+  { id }: EntityRecord,
+  { number, wallMs, home }: { readonly number: number; readonly wallMs: number; readonly home: NodeId },
+): StoreOp => putBeat(id, { gossiped: beatOf(number, wallMs), home, silenceMs: -1 })

@@ -108,11 +108,11 @@ const WITH_PEER = ['audit verify --all-nodes', 'cluster remove second']
 
 /** The commands that cannot be timed as one short run, each with the benchmark that times it, or the reason. */
 export const COMMANDS_ELSEWHERE = {
-  'node start': 'first-start',
-  run: 'fleet',
+  'node start': 'million',
+  run: 'day',
   mcp: 'bridge',
   'cluster rekey': 'rekey',
-  dev: 'first-start and fleet, because it starts nodes and a watcher',
+  dev: 'million and day, because it starts nodes and a watcher',
   'node forget': 'a node counts as dead only after the silence that the seeded entities must survive',
   login: 'it needs an identity provider',
   logout: 'it needs an identity provider',

@@ -1,4 +1,4 @@
-/** Files of a watcher for tests and benchmarks. */
+/** Files of a watcher for tests. */
 
 const MIB = 2 ** 20
 const ONE = 'services:\n  - name: a\n    url: http://a\n'
