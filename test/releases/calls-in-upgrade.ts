@@ -144,7 +144,7 @@ export const startCallingTeam = async (
     for (const at of [upgraded, next])
       for (const { request_id: id } of [calls[0], calls.at(-1)]) {
         const found = await read(at, `?request_id=${id}`)
-        assert.deepEqual([found.calls.length, found.unanswered, found.outdated], [1, [], []])
+        assert.deepEqual([found.calls.length, found.unanswered], [1, []])
       }
     for (const program of [oldProgram, ROLLCALL])
       assert.match(await run(program, ['audit', 'log', '--summary', '--token', token], upgraded), /journal/)

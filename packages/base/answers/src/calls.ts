@@ -7,11 +7,6 @@ const INSTANCE = { id: Type.String(), name: Type.String({ description: 'Its addr
 
 const MISSING = {
   unanswered: Type.Array(Type.Object(NODE), { description: 'Nodes whose calls are missing from this answer.' }),
-  outdated: Type.Optional(
-    Type.Array(Type.Object(NODE), {
-      description: 'Always empty. The command of 0.5.0 requires it.',
-    }),
-  ),
   gaps: Type.Array(Type.Object({ ...NODE, gone_at: Type.String({ format: 'date-time' }) }), {
     description: 'Nodes that have left the cluster. Their calls are missing for good.',
   }),
@@ -70,9 +65,7 @@ export type CallLogJson = Static<typeof CallLogSchema>
 const COUNTS = {
   calls: Type.Integer(),
   failed: Type.Integer({ description: 'Those that ended with neither ok nor forbidden.' }),
-  refused: Type.Optional(
-    Type.Integer({ description: 'Those that ended with forbidden. A node of 0.5.0 counts them as failed.' }),
-  ),
+  refused: Type.Integer({ description: 'Those that ended with forbidden.' }),
 }
 
 export const CallSummarySchema = Type.Object({

@@ -58,6 +58,8 @@ export const DiagnosisSchema = Type.Object({
       text: Type.String(),
     }),
   ),
-  outdated: Type.Array(Type.String(), { description: 'Always empty. The command of 0.5.0 requires it.' }),
+  outdated: Type.Optional(
+    Type.Array(Type.String(), { description: 'Always empty. Clients that were generated for 0.6.0 require it.' }),
+  ),
 })
 export type DiagnosisJson = Static<typeof DiagnosisSchema>

@@ -64,13 +64,9 @@ export const reworded = ({ ran }: CallFailure, { code, message, details }: Failu
 export const failureLine = ({ code, message, details, ran }: Failure & { readonly ran?: CallFailure['ran'] }): string =>
   `${JSON.stringify({ error: code, message, details, ran })}\n`
 
-/** The line with which a watcher fails an envelope. A node of 0.5.0 reads `no_room` and `was_sent` in place of `retry`. */
-export const envelopeFailureLine = ({ code, message, details: given, ran, retry }: CallFailure): string => {
-  let details = given
-  if (retry === 'other_then_same') details = { ...given, no_room: true }
-  if (code === 'login_required' && retry === undefined) details = { ...given, was_sent: true }
-  return `${JSON.stringify({ error: code, message, details, ran, retry })}\n`
-}
+/** The line with which a watcher fails an envelope. */
+export const envelopeFailureLine = ({ code, message, details, ran, retry }: CallFailure): string =>
+  `${JSON.stringify({ error: code, message, details, ran, retry })}\n`
 
 const MESSAGE_CHARS_MAX = 2_000
 
@@ -81,8 +77,8 @@ export const callFailureIn = (fields: JsonObject, messageCharsMax = MESSAGE_CHAR
   const code = Object.hasOwn(ERRORS, error) ? (error as ErrorCode) : 'call_interrupted'
   const message = typeof fields.message === 'string' ? cutText(fields.message, messageCharsMax) : 'the call failed'
   const given = isJsonObject(fields.details) ? fields.details : {}
-  const { ran, retry } = fields.ran === undefined ? asMeantByRelease050(code, given) : fields
-  // Callers get `ran` in place of these two.
+  const { ran = REFUSALS.includes(code) ? 'no' : 'maybe', retry } = fields
+  // A watcher of 0.6.0 adds these two. Callers get `ran` in their place.
   const { no_room: _room, was_sent: _sent, ...rest } = given
   const details = Object.keys(rest).length > 0 ? rest : undefined
   if (ran !== 'no') return mayHaveRun(code, message, details)
@@ -91,7 +87,7 @@ export const callFailureIn = (fields: JsonObject, messageCharsMax = MESSAGE_CHAR
   return known === undefined ? failure : withRetry(known, failure)
 }
 
-/** Release 0.5.0 uses these codes only for calls that it has not passed on. `forbidden` can also come from a tool. */
+/** A node that refuses a request with one of these codes has not passed it on, and need not say so with `ran`. `forbidden` can also come from a tool. */
 const REFUSALS: readonly ErrorCode[] = [
   'malformed',
   'unauthenticated',
@@ -99,20 +95,8 @@ const REFUSALS: readonly ErrorCode[] = [
   'rate_limited',
   'node_not_ready',
   'overloaded',
+  'agent_offline',
   'tool_not_found',
   'tool_changed',
   'session_ended',
 ]
-
-/** That release sends neither `ran` nor `retry`. */
-const asMeantByRelease050 = (
-  code: ErrorCode,
-  details: JsonObject,
-): { readonly ran: CallFailure['ran']; readonly retry?: Retry } => {
-  if (code === 'rate_limited' && details.no_room === true) return { ran: 'no', retry: 'other_then_same' }
-  if (code === 'login_required' && details.was_sent !== true) return { ran: 'no', retry: 'login_holder' }
-  // A watcher that returns the new definition of a tool has a session for the repeated call.
-  if (code === 'agent_offline' || (code === 'tool_changed' && details.tool === undefined))
-    return { ran: 'no', retry: 'other_instance' }
-  return { ran: REFUSALS.includes(code) ? 'no' : 'maybe' }
-}

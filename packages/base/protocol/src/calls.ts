@@ -42,7 +42,7 @@ export interface Callable extends JsonObject {
   readonly resources?: true
   /** The server may learn the caller's roots. */
   readonly roots?: true
-  /** Every watcher sets this member and the next, because a node of 0.5.0 requires them. */
+  /** Every watcher sets this member and the next. No node needs them, but the API shows them. */
   readonly address?: true
   readonly envelope?: true
   /** The watcher knows the steps of a program that holds a task (R14b). An earlier one would take them for calls of the tool. */

@@ -8,7 +8,7 @@ import { LIMITS } from './limits.ts'
 import type { Result } from './result.ts'
 
 /**
- * What a node announces that it supports (V5). A node of 0.5.0 refuses a member that lacks a feature in use, so no name may go.
+ * What a node announces that it supports (V5). A node refuses a member that lacks one of its features, so no name may go.
  * Every supported version has all of these but `NEW_FEATURES`.
  */
 export const FEATURE_NAMES = [
@@ -31,8 +31,8 @@ export const FEATURE_NAMES = [
 ] as const
 export type Feature = (typeof FEATURE_NAMES)[number]
 
-/** An earlier release lacks these, so their first use waits until all members have them. */
-export const NEW_FEATURES: readonly Feature[] = ['unrouting', 'guards', 'narrow_tokens', 'lasting_tasks', 'failing']
+/** The previous release lacks these, so their first use waits until all members have them. */
+export const NEW_FEATURES: readonly Feature[] = ['failing']
 
 /** Something that is wrong with the cluster (S6). It carries its own words, so a node can show a kind that it does not know. */
 export interface Problem {

@@ -19,23 +19,15 @@ const read = (fields) => {
   return [ran, retry].join(' ').trim()
 }
 
-/** What a node of 0.5.0 sends to another instance. */
-const isRepeatedByOldNode = ({ error, details = {} }) =>
-  details.no_room === true ||
-  error === 'agent_offline' ||
-  (error === 'login_required' && details.was_sent !== true) ||
-  (error === 'tool_changed' && details.tool === undefined)
-
-test('R10a: no code of a call that may have run makes an older node, an edge node or a proxy repeat it', () => {
+test('R10a: no code of a call that may have run makes an edge node or a proxy repeat it', () => {
   for (const code of CODES) {
     const line = JSON.parse(envelopeFailureLine(mayHaveRun(code, 'failed')))
-    assert.equal(isRepeatedByOldNode(line), false, code)
     assert.notEqual(ERRORS[line.error].http, 503, code)
     assert.equal(read(line), 'maybe', code)
   }
 })
 
-test('R10a: a node of 0.5.0 and a current one both try another instance after the same lines', () => {
+test('R10a: a node reads the retry that a watcher has given', () => {
   for (const [code, retry] of [
     ['agent_offline', 'other_instance'],
     ['tool_changed', 'other_instance'],
@@ -43,14 +35,12 @@ test('R10a: a node of 0.5.0 and a current one both try another instance after th
     ['login_required', 'login_holder'],
   ]) {
     const line = JSON.parse(envelopeFailureLine(withRetry(retry, notRun(code, 'refused'))))
-    assert.ok(isRepeatedByOldNode(line), code)
     assert.equal(read(line), `no ${retry}`)
-    assert.equal(read({ ...line, ran: undefined, retry: undefined }), `no ${retry}`)
   }
 })
 
-test('R10a: a line of 0.5.0 counts as maybe unless its code rules that out', () => {
-  assert.equal(read({ error: 'login_required', details: { was_sent: true } }), 'maybe')
+test('R10a: a failure without ran counts as maybe unless its code rules that out', () => {
+  assert.equal(read({ error: 'login_required' }), 'maybe')
   assert.equal(read({ error: 'tool_changed', details: { tool: {} } }), 'no')
   for (const error of ['session_ended', 'rate_limited', 'validation_failed']) assert.equal(read({ error }), 'no')
   for (const error of ['forbidden', 'agent_error', 'payload_too_large', 'timeout', 'task_lost', 'of_a_later_release'])
@@ -66,7 +56,7 @@ test('R10a: unknown values of ran and retry allow no repeat', () => {
 test('R10a: a caller gets ran and no retry, and other words never turn maybe into no', () => {
   const line = failureLine(withRetry('other_instance', notRun('agent_offline', 'away')))
   assert.deepEqual(JSON.parse(line), { error: 'agent_offline', message: 'away', ran: 'no' })
-  const refused = JSON.parse(envelopeFailureLine(notRun('login_required', 'refused', { url: 'here' })))
+  const refused = { error: 'login_required', ran: 'no', details: { url: 'here', was_sent: true } }
   assert.deepEqual(callFailureIn(refused).details, { url: 'here' })
   const broken = mayHaveRun('timeout', 'late')
   assert.equal(beforeSending(broken).ran, 'maybe')

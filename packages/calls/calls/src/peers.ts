@@ -73,8 +73,5 @@ export const passesAtPeers = async ({ peers }: CallsHost, callable: ServiceId): 
   )
 }
 
-export const askPeerForLog = async ({ peers }: CallsHost, peer: NodeId, find: Filter): Promise<Page | undefined> => {
-  const page = fromBytes(Page, await peers.request(peer, toBytes({ find }), LIMITS))
-  // A node of 0.5.0 ignores this filter, so its calls count as missing.
-  return find.outcome !== undefined && (page?.version ?? 0) < 2 ? undefined : page
-}
+export const askPeerForLog = async ({ peers }: CallsHost, peer: NodeId, find: Filter): Promise<Page | undefined> =>
+  fromBytes(Page, await peers.request(peer, toBytes({ find }), LIMITS))

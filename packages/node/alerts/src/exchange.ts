@@ -21,8 +21,6 @@ const BEHIND_MS = 30_000
 const PAGE_BYTES = 128 * 1024
 
 const Run = Type.String({ maxLength: 64 })
-/** A node of 0.5.0 withholds the events about access from a peer that does not send this. */
-const ABILITIES = { knowsAccess: true }
 const Push = Type.Object({
   run: Run,
   receivers: Type.Array(Type.String({ maxLength: 64 }), { maxItems: 1_000 }),
@@ -106,7 +104,7 @@ export class Exchange {
       if (isValid && utf8(JSON.stringify(row)).length <= ROW_BYTES_MAX) this.#ledger.merge(row, push.run)
       else metrics.count('dropped_total', { queue: 'alerts', reason: 'invalid' })
     }
-    return utf8(JSON.stringify({ run: this.#run, ...ABILITIES }))
+    return utf8(JSON.stringify({ run: this.#run }))
   }
 
   #heard(): (readonly [NodeId, Peer])[] {
@@ -130,7 +128,6 @@ export class Exchange {
         const { upTo, ...page } = this.#pageFor(peer)
         const push: Static<typeof Push> = {
           run: this.#run,
-          ...ABILITIES,
           receivers: [...this.#receivers()],
           ...page,
         }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { featureProblem } from '@rollcall/core'
 import {
   deltaLayout,
   entryDelta,
@@ -7,9 +8,7 @@ import {
   formatPolicySettings,
   makeRecord,
   NEW_FEATURES,
-  ok,
   parsePolicySettings,
-  setRule,
   signDecision,
 } from '@rollcall/protocol'
 import { testClusterSigner } from '@rollcall/testkit'
@@ -19,25 +18,21 @@ import { gossipOf, startAs } from './support/other-version.ts'
 
 const without = (feature) => (report) => ({ ...report, supported: report.supported.filter((one) => one !== feature) })
 
-test('V5, P4d: no instance is taken out of routing while a member would go on routing to it, and afterwards such a member is refused', () =>
+test('V5: the first use of a new feature waits for a member that lacks it, which stays in the cluster', () =>
   withCluster(
     2,
     async (cluster) => {
       const [node, old] = [cluster.node(0), cluster.node(1)]
-      const plan = { drafts: [setRule({ kind: 'unrouted', instance: new Agent(0).id, writtenMs: 1 })], deeds: [] }
-      const unroute = () => cluster.until(node.registry.rules.change(() => ok(plan), { requestId: '', address: '' }))
       const restart = async (change) => {
         await old.stop()
         await startAs(cluster, old, change)
         await cluster.pass(5_000)
       }
-      await restart(without('unrouting'))
+      await restart(without(NEW_FEATURES[0]))
       assert.equal(node.cluster().healthy, true)
-      assert.match((await unroute()).message, /node-1 has not announced it/)
+      assert.match(featureProblem(node.state, NEW_FEATURES).message, /node-1 has not announced it/)
       await restart((report) => report)
-      assert.equal((await unroute()).ok, true)
-      await restart(without('unrouting'))
-      assert.match(node.warned.join(), /node-1 is refused/)
+      assert.equal(featureProblem(node.state, NEW_FEATURES), undefined)
     },
     FAST,
   ))

@@ -148,9 +148,8 @@ const withTool = (registry: Registry, service: OfService, text: string): OfServi
   return { team, name, tool: isOther ? text : tool }
 }
 
-const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unanswered' | 'outdated' | 'gaps'> => ({
+const missingJson = ({ unanswered, gaps }: Merged): Pick<CallSummaryJson, 'unanswered' | 'gaps'> => ({
   unanswered: [...unanswered],
-  outdated: [],
   gaps: gaps.map(({ nodeId, name, goneMs }) => ({ node_id: nodeId, name, gone_at: isoTime(goneMs) })),
 })
 

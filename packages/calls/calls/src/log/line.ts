@@ -63,7 +63,7 @@ export const Filter = Type.Object({
   tool: Type.Optional(Type.String()),
   subject: Type.Optional(Type.String()),
   note: Type.Optional(Type.String()),
-  /** An outcome, its kind, or a refusal. Since `PAGE_VERSION` 2. */
+  /** An outcome, its kind, or a refusal. */
   outcome: Type.Optional(Type.String()),
   requestId: Type.Optional(Type.String()),
   /** Asks for the finished calls after this one, oldest first. */
@@ -79,8 +79,7 @@ const Count = Type.Object({
   key: Type.Array(Type.String()),
   calls: Type.Integer(),
   failed: Type.Integer(),
-  /** A node of 0.5.0 counts these as failed. */
-  refused: Type.Optional(Type.Integer()),
+  refused: Type.Integer(),
   /** Only of instances. */
   time: Type.Optional(Type.Object({ totalMs: Type.Integer(), maxMs: Type.Integer() })),
 })
@@ -104,7 +103,7 @@ export type Gap = Static<typeof Gap>
 export const PAGE_VERSION = 2
 
 export const Page = Type.Object({
-  /** A node of 0.5.0 ignores some pages without it. */
+  /** Without it, a node of 0.6.0 ignores the answer to a filter by outcome. */
   version: Type.Optional(Type.Integer()),
   lines: Type.Array(Line),
   /** Further lines were not read. */

@@ -57,14 +57,14 @@ export class Counter {
     }
   }
 
-  #add(list: List, { key, calls, failed, refused = 0, time }: Count): void {
+  #add(list: List, { key, calls, failed, refused, time }: Count): void {
     const counts = this.#lists.get(list)
     const known = counts?.get(key.join('\n'))
     if (known !== undefined)
       Object.assign(known, {
         calls: known.calls + calls,
         failed: known.failed + failed,
-        refused: (known.refused ?? 0) + refused,
+        refused: known.refused + refused,
       })
     else if (counts !== undefined && counts.size < COUNTED_MAX)
       counts.set(key.join('\n'), { key, calls, failed, refused, ...(time && { time }) })

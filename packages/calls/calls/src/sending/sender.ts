@@ -131,7 +131,7 @@ export class CallSender {
     const terms = this.#termsAt(choice, call)
     if ('code' in terms) return beforeSending(terms)
     const who = callerFields(this.#host.registry, call.caller)
-    const tasksLast = (isAgent(entity) && this.#host.registry.cluster.allSupport('lasting_tasks')) || undefined
+    const tasksLast = isAgent(entity) || undefined
     const party = partyOf(this.#host.registry, call.caller, entity)
     const envelope = {
       instance: entity.id,

@@ -36,7 +36,7 @@ const unpacked = (field: string | Uint8Array): string =>
   typeof field === 'string' ? field : field.toHex().replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 
 export class TaskIds {
-  /** As the latest request has said. Until all nodes can route an id with a seal, the tasks of agents get none. */
+  /** As the latest request has said. A node of 0.6.0 asks for ids without a seal while it has not heard from some member. */
   areLasting = false
   readonly #holder: string
   readonly #key: Uint8Array

@@ -135,7 +135,7 @@ export class Tunnel {
   }
 }
 
-/** During an upgrade, only some nodes have a relay. */
+/** Not every node needs to have a relay. */
 const findRelay = async (options: TunnelOptions): Promise<{ client: RollcallClient; url: string; domain: string }> => {
   const { urls } = new Roster(options.registries)
   let unreachable: unknown

@@ -46,7 +46,7 @@ export const CallChart = ({ summary: { times, period_seconds: period }, seconds,
         role="img"
         aria-label={`Calls over time, ${scale}`}
       >
-        {times.map(({ at, calls, failed, refused = 0 }) => {
+        {times.map(({ at, calls, failed, refused }) => {
           const x = Date.parse(at) / periodMs - first + (1 - WIDTH) / 2
           return (
             <g key={at}>

@@ -16,10 +16,10 @@ export const GROUPS_MAX = 200
 interface Counts {
   readonly calls: number
   readonly failed: number
-  readonly refused?: number
+  readonly refused: number
 }
 
-export const Unsuccessful = ({ failed, refused = 0 }: Omit<Counts, 'calls'>): JSX.Element => (
+export const Unsuccessful = ({ failed, refused }: Omit<Counts, 'calls'>): JSX.Element => (
   <>
     {failed === 0 ? null : <span class="tag warning">{failed.toLocaleString('en-US')} failed</span>}{' '}
     {refused === 0 ? null : <span class="tag">{refused.toLocaleString('en-US')} refused</span>}{' '}

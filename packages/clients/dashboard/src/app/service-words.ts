@@ -32,8 +32,7 @@ export const STATES = ['down', 'degraded', 'unknown', 'healthy', 'not_checked', 
 
 export const toneOf = (state: string): Tone => TONES[state] ?? 'waiting'
 
-/** During an upgrade, an answer may come from a node that reports no state. */
-export const stateText = (state = 'unknown'): string => state.replace('_', ' ')
+export const stateText = (state: string): string => state.replace('_', ' ')
 
 /** "is healthy", "has failed". */
 export const stateVerb = (state: string): string => `${state === 'failed' ? 'has' : 'is'} ${stateText(state)}`

@@ -3,7 +3,6 @@ import type {
   DeveloperId,
   EntityId,
   EntryCounts,
-  Feature,
   NodeId,
   NodeMode,
   Problem,
@@ -62,8 +61,6 @@ export interface Cluster {
     /** Returns the tokens that expire soon, and that this node or a connected one has seen lately. */
     expiring(): readonly ClusterToken[]
   }
-  /** Returns true if no member can lack this feature. */
-  allSupport(feature: Feature): boolean
   /** Notes that a request from this address was refused because it had no token. */
   noteTokenless(address: string): void
   /** Returns the problems of all nodes, the errors first (S6). */

@@ -68,7 +68,7 @@ export const isRefused = ({ members, usedFeatures }: RegistryState, node: NodeId
 }
 
 /** Each of these restricts somebody. A node that lacks one would skip the restriction, and serve what it learns without it. */
-const RESTRICTING: readonly Feature[] = ['policy', ...NEW_FEATURES]
+const RESTRICTING: readonly Feature[] = ['policy', 'unrouting', 'guards', 'narrow_tokens']
 
 /** Returns true if a peer that has announced these features may get more than reports (P10). */
 export const mayBeServed = ({ usedFeatures }: RegistryState, supported: readonly string[] = []): boolean =>

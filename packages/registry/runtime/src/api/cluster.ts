@@ -10,7 +10,6 @@ import {
   type Confirmation,
   type Control,
   deedsOfDecision,
-  featureProblem,
   type History,
   isLeftBehind,
   isRefused,
@@ -23,7 +22,6 @@ import {
   type RegistryState,
   type RequestContext,
 } from '@rollcall/core'
-import type { Feature } from '@rollcall/protocol'
 import {
   type DeveloperId,
   decodeDecision,
@@ -114,10 +112,6 @@ export class ClusterService implements Cluster {
 
   get nodeId(): NodeId {
     return this.#init.state.self
-  }
-
-  allSupport(feature: Feature): boolean {
-    return featureProblem(this.#init.state, [feature]) === undefined
   }
 
   noteTokenless(address: string): void {

@@ -1,4 +1,4 @@
-import { featureProblem, featuresOfDecision, type RegistryState, revocationProblem } from '@rollcall/core'
+import { type RegistryState, revocationProblem } from '@rollcall/core'
 import type { Grant } from '@rollcall/protocol'
 import {
   type Failure,
@@ -46,12 +46,6 @@ export const problemOfDecision = (
       'validation_failed',
       `the successor lacks the tools or the key of the token ${replaced}; use the command of this node's version`,
     )
-  const features = featuresOfDecision(decision)
-  // Until then, it may not know all members.
-  if (features.length > 0 && !state.ready)
-    return fail('node_not_ready', 'this node has not yet synced with the cluster; the token was not created')
-  const unavailable = featureProblem(state, features)
-  if (unavailable !== undefined) return unavailable
   return tokens.size < LIMITS.tokensMax
     ? undefined
     : fail(

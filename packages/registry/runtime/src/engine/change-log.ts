@@ -122,8 +122,7 @@ export class ChangeLog {
   }
 
   async #ask(peer: NodeId, { sinceMs, limit, team, name, registeredBy }: ChangeFilter): Promise<Found> {
-    // Without the last field, a node of 0.5.0 leaves out its copies of the changes at other nodes.
-    const request = encode([Math.floor(sinceMs), limit, team ?? '', name ?? '', registeredBy ?? '', 1])
+    const request = encode([Math.floor(sinceMs), limit, team ?? '', name ?? '', registeredBy ?? ''])
     const options = { timeoutMs: TIMEOUT_MS, maxResponseBytes: ANSWER_BYTES_MAX }
     const answer = await this.#init.mesh.request(peer, '/rollcall/changes/1', request, options)
     const found = decodeWith('changes', answer, ANSWER_BYTES_MAX, (reader) => {

@@ -44,7 +44,7 @@ export interface Destination {
   /** Node at which the tunnel ends; undefined if there is none. */
   readonly node: NodeId | undefined
   readonly lastBeatMs: number | undefined
-  /** Whose rules apply. Absent in the answer of a node of 0.5.0. */
+  /** Whose rules apply. Absent if no instance is connected. */
   readonly scope?: RuleScope | undefined
   /** Who counts as one caller for the health of the instance (H9). */
   readonly party?: string | undefined
