@@ -42,7 +42,7 @@ export const ownImage = async (): Promise<Image> => {
 /** An installed command is a bundle. That of a checkout is spread over the workspaces, so the checkout's script bundles it first. */
 const bundle = async (): Promise<string> => {
   if (existsSync(join(PACKAGE_FOLDER, 'dist/rollcall.js'))) return PACKAGE_FOLDER
-  const checkout = join(PACKAGE_FOLDER, '../..')
+  const checkout = join(PACKAGE_FOLDER, '../../..')
   await promisify(execFile)(process.execPath, ['scripts/bootstrap.mjs', 'scripts/pack/in-place.ts'], { cwd: checkout })
   return join(checkout, 'dist/package')
 }
