@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { encode as ofLibrary } from 'cborg'
-import { encode, hashEncoded } from '../src/encode.ts'
-import { fromUtf8, utf8 } from '../src/text.ts'
+import { encode, hashEncoded } from '../src/encoding/encode.ts'
+import { fromUtf8, utf8 } from '../src/text/text.ts'
 
 const EDGES = [0, 1, 23, 24, 64, 65, 128, 129, 255, 256, 65_535, 65_536]
 const NUMBERS = [...EDGES, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 1_798_000_000_123, Number.MAX_SAFE_INTEGER, -1, 1.5]

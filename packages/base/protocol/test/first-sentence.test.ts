@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { firstSentence } from '../src/first-sentence.ts'
+import { firstSentence } from '../src/text/first-sentence.ts'
 
 test('the first sentence is plain, whatever markup surrounds it', () => {
   for (const [text, sentence] of [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatPolicySettings, OPEN_SETTINGS, parsePolicySettings } from '../src/policy.ts'
+import { formatPolicySettings, OPEN_SETTINGS, parsePolicySettings } from '../src/access/policy.ts'
 
 test('the text of a policy has the settings for editors only if one is set, so that earlier nodes take it', () => {
   assert.doesNotMatch(formatPolicySettings(OPEN_SETTINGS), /editor/)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LIMITS, operationContent, parseSignedJson } from '@rollcall/protocol'
-import { oncePerObject } from '../src/recent-json.ts'
+import { oncePerObject } from '../src/encoding/recent-json.ts'
 import { native, registration, unwrap } from './kit.ts'
 
 describe('signed JSON', () => {

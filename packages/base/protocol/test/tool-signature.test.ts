@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { signatureOf } from '../src/tool-signature.ts'
+import { signatureOf } from '../src/fields/tool-signature.ts'
 
 const of = (inputSchema) => signatureOf({ name: 'f', inputSchema })
 
