@@ -57,7 +57,7 @@ test('the check of modules fires on each way to do so, in every module', () => {
 })
 
 /** The codec, and the merge of concurrent changes. */
-const KNOWS_STORED_RULES = /^packages\/[^/]+\/(?:protocol\/src\/rule(?:-codec)?\.ts|core\/src\/rules\/)/
+const KNOWS_STORED_RULES = /^packages\/[^/]+\/(?:protocol\/src\/access\/rule(?:-codec)?\.ts|core\/src\/rules\/)/
 /** Only through these can a file get hold of a rule as it is stored. The registry's port has only typed ones. */
 const GETS_STORED_RULES =
   /\b(?:RuleKey|RuleDraft|StoredRule|SignedRule|RulePlan|decodeRule|setRule|endRule|new Rules)\b|\brules\.(?:merged|changes?|items|add)\b/
