@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { generateSeed, NativeVerifier, nativeSigner } from '@rollcall/identity/node'
 import { entityIdOf, formatKey, formatSignature, sameAgentText } from '@rollcall/protocol'
-import { SameAgents } from '../src/same-agents.ts'
+import { SameAgents } from '../src/services/same-agents.ts'
 
 test('R14: the proof in a record is of no use to another instance, and to none that has stopped', async () => {
   const { publicKey, sign } = nativeSigner(generateSeed())

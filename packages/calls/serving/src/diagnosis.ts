@@ -4,10 +4,10 @@ import type { DiagnosisStep, StepName } from '@rollcall/protocol'
 import { hideSecrets, LoginRefused, Refused, untilAborted } from '@rollcall/upstream'
 import { dependsOnCaller, WatcherAccess } from './logins/access.ts'
 import { WATCHER } from './logins/caller-values.ts'
-import type { Connecting } from './logins/connecting.ts'
+import type { Connecting } from './accounts/connecting.ts'
 import type { ServerLogins } from './logins/server-logins.ts'
 import type { CalledServer } from './sessions/called-server.ts'
-import { tryServer } from './try-server.ts'
+import { tryServer } from './sessions/try-server.ts'
 
 export interface Diagnosed {
   readonly server: CalledServer

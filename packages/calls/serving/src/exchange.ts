@@ -3,7 +3,7 @@
 import type { CallEnvelope, CallFailure, Frame } from '@rollcall/protocol'
 import type { Seen } from './health/findings.ts'
 import type { Access } from './logins/access.ts'
-import type { Offer } from './own-address/offered.ts'
+import type { Offer } from './offer/offered.ts'
 import type { CalledServer, Link } from './sessions/called-server.ts'
 import type { Session } from './sessions/session.ts'
 import type { TaskEnds } from './tasks/task-ends.ts'

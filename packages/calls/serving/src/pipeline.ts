@@ -24,7 +24,7 @@ import {
   unusable,
 } from './failures.ts'
 import { ClientExchange } from './own-address/client-exchange.ts'
-import { whyNotOffered } from './own-address/offered.ts'
+import { whyNotOffered } from './offer/offered.ts'
 import { published } from './owners-secrets.ts'
 import type { Link } from './sessions/called-server.ts'
 import type { SessionPool } from './sessions/pool.ts'

@@ -2,7 +2,7 @@
 
 export { likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
 export { adviceOnStart } from './loop/advice.ts'
-export { detectOAuth, detectRemote } from './probes/detect-remote.ts'
+export { detectOAuth, detectRemote } from './sources/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
 export { detectStdio } from './probes/stdio.ts'
 export type { Detection } from './probes/types.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
-import { readDocument } from '../src/probes/api-document.ts'
+import { readDocument } from '../src/openapi/api-document.ts'
 import { targetOfKeys } from '../src/sources/keys.ts'
 import { targetOf } from '../src/sources/program.ts'
 import { parseServices } from '../src/sources/services-file.ts'

@@ -3,7 +3,7 @@ import { CallHealth } from '@rollcall/client/node'
 import { mcpMessage, meaningOfTool, toolRequest } from '@rollcall/protocol'
 import { ServedInstance, ServerLogins } from '@rollcall/serving'
 import { ManualClock } from '@rollcall/testkit'
-import { Description } from '../src/loop/description.ts'
+import { Description } from '../src/probes/description.ts'
 import { StdioServer } from '../src/probes/stdio.ts'
 
 export const SMALL_SERVER = [process.execPath, fileURLToPath(new URL('./small-server.mjs', import.meta.url))]

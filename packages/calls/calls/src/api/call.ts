@@ -14,8 +14,8 @@ import {
   type WrittenObject,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { joined, resultAnswer, resultPieces } from '../result-bytes.ts'
-import type { ToolCall, ToolResult, Tools } from '../tools.ts'
+import { joined, resultAnswer, resultPieces } from '../requests/result-bytes.ts'
+import type { ToolCall, ToolResult, Tools } from '../tools/tools.ts'
 import { leaving, lineAnswer } from './line-answer.ts'
 import { readerOf, TOOL_ID } from './tools.ts'
 

@@ -6,8 +6,8 @@ import { holder, type Principal, type Registry } from '@rollcall/core'
 import { field, inQuery, readDenial } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { ALL_CALLERS, fail, foldHandle, identityOf, nearestName, ok, quoteText, type Result } from '@rollcall/protocol'
-import type { Callability } from '../callability.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
+import type { Callability } from '../callability/callability.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
 import { READS_RULES, ruleJson } from './rules.ts'
 
 export const canRoute = (callability: Callability): Route =>

@@ -24,9 +24,9 @@ import {
   ok,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Connections } from '../logins/connections.ts'
+import type { Connections } from '../sending/connections.ts'
 import { endsOf } from '../logins/ended.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
 import { texts } from './rules.ts'
 
 const RULES = { access: 'everyone', admitsCallers: true, served: 'forwarded', needsReady: true } as const

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream'
 import { jsonAnswer } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { CALL_BROKE, CALL_LIMITS, failureLine, type Result } from '@rollcall/protocol'
-import { slicesOf } from '../result-bytes.ts'
+import { slicesOf } from '../requests/result-bytes.ts'
 
 export const LINES = 'application/x-ndjson'
 

@@ -19,8 +19,8 @@ import { AGE_MS_MAX, type Filter, PAGE_MAX, titleIn } from '../log/line.ts'
 import { callerFilter } from '../log/matches.ts'
 import { FIRST_CURSOR, type Merged, type MergedLines, type MergedLog, parseCursor } from '../log/merge.ts'
 import { instancesJson, uncalledJson } from '../log/usage.ts'
-import type { OfferedServices } from '../offered-services.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
+import type { OfferedServices } from '../services/offered-services.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
 
 const RULES = { access: 'everyone', view: 'audit', cost: 'read', served: 'forwarded' } as const
 const WHO_SEES = 'A token sees its own calls, and those of the services of its teams. Admins see all.'

@@ -16,7 +16,7 @@ import {
 } from '@rollcall/protocol'
 import { watcherNameOf } from '../logins/links.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
 
 const RULES = { access: 'everyone', served: 'forwarded', needsReady: true } as const
 const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a callable service.' })

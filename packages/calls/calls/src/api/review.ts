@@ -12,7 +12,7 @@ import { earlierOf } from '../approval/earlier.ts'
 import { lookAlikeWarning } from '../approval/look-alikes.ts'
 import { NOTHING_REPORTED, type ReportedSkill, unlistedWarnings } from '../approval/reported.ts'
 import { comparedSkill, unshownWarning } from '../approval/skill-review.ts'
-import { ID_CHARS_MAX, prefixOf, toolsOf } from '../tool-id.ts'
+import { ID_CHARS_MAX, prefixOf, toolsOf } from '../services/tool-id.ts'
 import { READS_RULES } from './rules.ts'
 
 export const SERVICE = field.text(ID_CHARS_MAX, { description: 'Id, NAME or TEAM/NAME of a service.' })

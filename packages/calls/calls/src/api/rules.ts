@@ -47,7 +47,7 @@ import { Type } from '@sinclair/typebox'
 import type { Approvals } from '../approval/approvals.ts'
 import { lostCallers } from '../log/lost-callers.ts'
 import type { MergedLog } from '../log/merge.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
 
 export const READS_RULES = { access: 'everyone', cost: 'read', served: 'forwarded', needsReady: true } as const
 /** An edge node answers by itself that it changes none. */

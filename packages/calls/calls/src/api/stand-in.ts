@@ -3,8 +3,8 @@ import { field, inQuery } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { type EntityId, ok } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { SameAgents } from '../same-agents.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
+import type { SameAgents } from '../services/same-agents.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
 
 export const standInRoute = (sameAgents: SameAgents): Route =>
   route({

@@ -21,10 +21,10 @@ import {
   withTextAt,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { argumentsOf } from '../begun-tasks.ts'
-import { resultAnswer } from '../result-bytes.ts'
-import { ID_CHARS_MAX } from '../tool-id.ts'
-import type { ToolCall, ToolResult, Tools } from '../tools.ts'
+import { argumentsOf } from '../calling/begun-tasks.ts'
+import { resultAnswer } from '../requests/result-bytes.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
+import type { ToolCall, ToolResult, Tools } from '../tools/tools.ts'
 import { ARGUMENTS, answerOf, toolCallOf, writtenArguments } from './call.ts'
 import { LINES, type Lines, leaving, lineAnswer } from './line-answer.ts'
 

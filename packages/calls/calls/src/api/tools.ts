@@ -7,8 +7,8 @@ import type { Call } from '@rollcall/module'
 import { type Route, route } from '@rollcall/module'
 import { LIMITS } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import { ID_CHARS_MAX } from '../tool-id.ts'
-import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type Tools } from '../tools.ts'
+import { ID_CHARS_MAX } from '../services/tool-id.ts'
+import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX, type Tools } from '../tools/tools.ts'
 
 export const TOOL_ID: Field<string> = field.text(ID_CHARS_MAX, {
   description: 'Such as payments/ledger:list_invoices.',

@@ -31,7 +31,7 @@ import {
   setRule,
   type Tool,
 } from '@rollcall/protocol'
-import type { OfferedServices } from '../offered-services.ts'
+import type { OfferedServices } from '../services/offered-services.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
 import { deedsOfApproval } from './approval-deeds.ts'
 import { keptApprovals } from './kept.ts'

@@ -2,7 +2,7 @@
 import { type Definition, fingerprintOfText, textsOf } from '@rollcall/access'
 import type { CatalogService, Registry, ToolSet } from '@rollcall/core'
 import { meaningOfTool } from '@rollcall/protocol'
-import { toolsOf } from '../tool-id.ts'
+import { toolsOf } from '../services/tool-id.ts'
 
 /** Earlier versions of a service in which the approved definitions are sought. */
 const VERSIONS_MAX = 10

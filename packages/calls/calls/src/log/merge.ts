@@ -2,7 +2,7 @@
 import type { NodeId } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { CallsHost } from '../host.ts'
-import { askPeerForLog } from '../peers.ts'
+import { askPeerForLog } from '../calling/peers.ts'
 import type { CallLog } from './call-log.ts'
 import {
   AGE_MS_MAX,

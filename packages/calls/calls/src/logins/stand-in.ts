@@ -17,9 +17,9 @@ import {
   responseTo,
   type Tool,
 } from '@rollcall/protocol'
-import { instancesOf } from '../route-call.ts'
+import { instancesOf } from '../services/route-call.ts'
 import type { NodeFrame } from '../sending/frames.ts'
-import { toolsOf } from '../tool-id.ts'
+import { toolsOf } from '../services/tool-id.ts'
 
 /** Whether the server has more than tools is not known before the login. */
 const CAPABILITIES = ownCapabilities((method) => /^(?:tools|subscriptions)\//.test(method))

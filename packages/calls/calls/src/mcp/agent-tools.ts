@@ -30,8 +30,8 @@ import {
   type Selector,
 } from '@rollcall/protocol'
 import { z } from 'zod'
-import { onceEach } from '../same-agents.ts'
-import { toolsOf } from '../tool-id.ts'
+import { onceEach } from '../services/same-agents.ts'
+import { toolsOf } from '../services/tool-id.ts'
 import { type Asker, type OwnTool, ownTool, resultOf } from './own-tool.ts'
 
 const SUMMARY_CHARS_MAX = 500

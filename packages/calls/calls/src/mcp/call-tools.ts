@@ -11,8 +11,8 @@ import {
   textAt,
 } from '@rollcall/protocol'
 import { z } from 'zod'
-import { inUsualForm } from '../result-bytes.ts'
-import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX } from '../tools.ts'
+import { inUsualForm } from '../requests/result-bytes.ts'
+import { FOUND_TOOLS_DEFAULT, FOUND_TOOLS_MAX } from '../tools/tools.ts'
 import { findForModel } from './find-for-model.ts'
 import { type Asker, type McpResult, type OwnTool, ownTool, resultOf } from './own-tool.ts'
 

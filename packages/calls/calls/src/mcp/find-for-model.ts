@@ -2,7 +2,7 @@
 import type { Viewer } from '@rollcall/access'
 import { ANONYMOUS, type Principal } from '@rollcall/core'
 import { ok, type Result } from '@rollcall/protocol'
-import { FOUND_TOOLS_DEFAULT, type FoundTools, type ToolQuery, type Tools } from '../tools.ts'
+import { FOUND_TOOLS_DEFAULT, type FoundTools, type ToolQuery, type Tools } from '../tools/tools.ts'
 
 /** Programs read the member `tools` of every answer. Beside an overview, it is shortened if that brings the answer down to this size. */
 const BYTES_WANTED = 2_400

@@ -4,7 +4,7 @@ import { jsonAnswer } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { MCP_META, type McpMessage, objectAt, type Result } from '@rollcall/protocol'
 import { leaving } from '../api/line-answer.ts'
-import type { Watches } from '../watches.ts'
+import type { Watches } from '../callability/watches.ts'
 
 /** In looks, of which there is one each second. */
 const KEEP_ALIVE = 10

@@ -32,8 +32,8 @@ import {
 import { Type } from '@sinclair/typebox'
 import { leaving } from '../api/line-answer.ts'
 import { type SelectedTools, selectionIn } from '../selections/selections.ts'
-import type { Tools } from '../tools.ts'
-import type { Watches } from '../watches.ts'
+import type { Tools } from '../tools/tools.ts'
+import type { Watches } from '../callability/watches.ts'
 import { streamListChanges } from './list-changes.ts'
 import { writeAnswer } from './write-answer.ts'
 

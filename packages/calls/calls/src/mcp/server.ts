@@ -18,7 +18,7 @@ import {
   textAt,
   withTextAt,
 } from '@rollcall/protocol'
-import { type Pieces, resultPieces } from '../result-bytes.ts'
+import { type Pieces, resultPieces } from '../requests/result-bytes.ts'
 import { checkedTools, type SelectedTools } from '../selections/selections.ts'
 import { AGENT_TOOLS } from './agent-tools.ts'
 import { CALL_TOOLS, callFor } from './call-tools.ts'

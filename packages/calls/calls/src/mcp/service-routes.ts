@@ -28,8 +28,8 @@ import {
   WINDOW_HEADER,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Calls } from '../calls.ts'
-import type { McpCall } from '../tools.ts'
+import type { Calls } from '../calling/entered-calls.ts'
+import type { McpCall } from '../tools/tools.ts'
 import { ClientAnswer } from './client-answer.ts'
 import { JsonRpcError, JsonRpcMessage, MCP_ROUTE, modelOf } from './routes.ts'
 

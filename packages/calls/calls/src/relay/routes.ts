@@ -3,8 +3,8 @@
 import { type Call, type Route, route } from '@rollcall/module'
 import { type Failure, fail, ok, type RelayAddress } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Relay } from './relay.ts'
-import { NO_RELAY } from './tunnels/handshake.ts'
+import type { Relay } from '../tunnels/tunnels.ts'
+import { NO_RELAY } from '../tunnels/handshake.ts'
 
 const SOCKET = {
   access: 'public',

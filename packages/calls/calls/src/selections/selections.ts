@@ -24,8 +24,8 @@ import {
   type Selection,
 } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import type { OfferedServices } from '../offered-services.ts'
-import { idOfTool, toolsOf } from '../tool-id.ts'
+import type { OfferedServices } from '../services/offered-services.ts'
+import { idOfTool, toolsOf } from '../services/tool-id.ts'
 import { listedTool } from './listed-tool.ts'
 import { listedName } from './tool-names.ts'
 

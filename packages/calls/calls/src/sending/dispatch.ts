@@ -14,10 +14,10 @@ import {
   readCallAnswer,
 } from '@rollcall/protocol'
 import { REPLACED } from '../logins/replaced.ts'
-import { tunnelOf } from '../offer.ts'
-import { NOT_CONNECTED } from '../relay/calls/call.ts'
-import type { Relay, WatcherRequest } from '../relay/relay.ts'
-import { offline } from '../route-call.ts'
+import { tunnelOf } from '../services/offer.ts'
+import { NOT_CONNECTED } from '../tunnels/call.ts'
+import type { Relay, WatcherRequest } from '../tunnels/tunnels.ts'
+import { offline } from '../services/route-call.ts'
 import type { Choice } from './choices.ts'
 
 /** Time for a watcher that has just started, or lost its node, to open its tunnel. */

@@ -21,8 +21,8 @@ import {
   TASK_KEY,
   textsIn,
 } from '@rollcall/protocol'
-import { SLICE_BYTES } from '../result-bytes.ts'
-import type { Caller } from '../tools.ts'
+import { SLICE_BYTES } from '../requests/result-bytes.ts'
+import type { Caller } from '../tools/tools.ts'
 import { ResultRoom } from './result-room.ts'
 
 export type NodeFrame = Frame<Buffer>

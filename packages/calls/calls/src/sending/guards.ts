@@ -25,7 +25,7 @@ import {
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { lastingSubjectOf } from '../logins/ended.ts'
-import type { McpCall } from '../tools.ts'
+import type { McpCall } from '../tools/tools.ts'
 
 export const ANSWER_MS = 5_000
 const REASON_CHARS_MAX = 500

@@ -4,7 +4,7 @@
  */
 import { type EntityView, isFallback, isRouted, type Principal } from '@rollcall/core'
 import { compareText, type EntityId, ok } from '@rollcall/protocol'
-import { hashFor } from '../route-call.ts'
+import { hashFor } from '../services/route-call.ts'
 import type { Choice } from './choices.ts'
 import type { Dispatch, Dispatcher } from './dispatch.ts'
 

@@ -12,7 +12,7 @@ import {
   traceIn,
 } from '@rollcall/protocol'
 import { acceptsStream, type Outgoing, type Receiver } from '@rollcall/upstream'
-import { type About, type Answer, ToolChannel } from '../sessions/tool-channel.ts'
+import { type About, type Answer, ToolChannel } from '../channels/tool-channel.ts'
 import { forEditors } from './agent.ts'
 import type { CalledAgent } from './called-agent.ts'
 import { resultOf } from './report.ts'

@@ -16,7 +16,7 @@ import {
   UNKNOWN_TASK,
 } from '@rollcall/protocol'
 import { following, Refused } from '@rollcall/upstream'
-import { WITHDRAWN } from '../sessions/tool-channel.ts'
+import { WITHDRAWN } from '../channels/tool-channel.ts'
 import { AT_OTHER_INSTANCE, FORGOTTEN, mayBeAnothers } from '../tasks/lost.ts'
 import type { BegunBy, TaskEnds } from '../tasks/task-ends.ts'
 import type { TaskIds } from '../tasks/task-ids.ts'

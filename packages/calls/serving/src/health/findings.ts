@@ -5,7 +5,7 @@ import { type CallFailure, type CallOutcome, RPC_CODE } from '@rollcall/protocol
 import { Exited, LoginRefused, NotSent, Refused, TooMuch, Unreachable } from '@rollcall/upstream'
 import { AgentError } from '../agents/answers.ts'
 import { isHeldByOther } from '../failures.ts'
-import { WITHDRAWN } from '../sessions/tool-channel.ts'
+import { WITHDRAWN } from '../channels/tool-channel.ts'
 
 /** What the path of a request has learned from the server. */
 export interface Seen {

@@ -26,8 +26,8 @@ import { begunBy, openTaskIn } from '../tasks/task-ends.ts'
 import { SessionTools } from '../tool-calls/session-tools.ts'
 import { clientTaskIn } from './client-task.ts'
 import { isOlderThan, serveGuest } from './guest.ts'
-import { toServer } from './offered.ts'
-import { fingerprintOf } from './permitted.ts'
+import { toServer } from '../offer/offered.ts'
+import { fingerprintOf } from '../offer/permitted.ts'
 import { Reply } from './reply.ts'
 
 const CANCELED = new Error('the client has canceled')

@@ -26,7 +26,7 @@ import type { CalledAgent } from '../agents/called-agent.ts'
 import type { Access } from '../logins/access.ts'
 import type { Credential } from '../logins/credential.ts'
 import type { Api, ServedTarget } from '../types.ts'
-import { ApiChannel } from './api-channel.ts'
+import { ApiChannel } from '../channels/api-channel.ts'
 import type { LocalServer } from './local-server.ts'
 
 /** What one caller holds at the server. */

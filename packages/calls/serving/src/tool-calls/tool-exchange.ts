@@ -28,9 +28,9 @@ import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
-import { agentStep } from '../tasks/agent-step.ts'
+import { agentStep } from './agent-step.ts'
 import { openTaskIn } from '../tasks/task-ends.ts'
-import { NO_TASK, ToolTask } from '../tasks/tool-task.ts'
+import { NO_TASK, ToolTask } from './tool-task.ts'
 import { type SessionTool, SessionTools } from './session-tools.ts'
 
 const ASKS_FOR_INPUT: readonly unknown[] = [RPC_CODE.missingCapability, RPC_CODE.urlElicitation]

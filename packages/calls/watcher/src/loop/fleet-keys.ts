@@ -15,7 +15,7 @@ import {
   watcherProofJson,
 } from '@rollcall/protocol'
 import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
-import { withOwners } from './description.ts'
+import { withOwners } from '../probes/description.ts'
 import { machineOf } from './machine.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'

@@ -5,7 +5,7 @@ import { cutText, type EntityId, entityIdOf, isJsonObject, LIMITS } from '@rollc
 import { dialable } from '@rollcall/upstream'
 import { summaryOfInstructions } from '../probes/fields.ts'
 import type { Self, Target } from '../target.ts'
-import { type Described, withOwners } from './description.ts'
+import { type Described, withOwners } from '../probes/description.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'
 

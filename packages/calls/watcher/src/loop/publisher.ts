@@ -9,7 +9,7 @@ import {
   WATCHER_CATEGORY,
 } from '@rollcall/protocol'
 import type { Self, Target } from '../target.ts'
-import type { Described } from './description.ts'
+import type { Described } from '../probes/description.ts'
 import { type RecordRules, RecordWriter, type Written } from './record-writer.ts'
 import type { Registration } from './registry.ts'
 import type { Member } from './sessions.ts'

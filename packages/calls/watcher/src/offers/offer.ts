@@ -2,7 +2,7 @@
 import type { EntityFields } from '@rollcall/client'
 import { type Callable, foldHandle, parseDeveloperId, quoteText } from '@rollcall/protocol'
 import type { Agent } from '@rollcall/serving'
-import type { Described } from '../loop/description.ts'
+import type { Described } from '../probes/description.ts'
 import type { Target } from '../target.ts'
 
 /** The field is part of the signed text of a record, which has 16 KiB. */

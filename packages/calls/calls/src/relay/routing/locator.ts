@@ -16,7 +16,7 @@ import {
 import { partyOf } from '../../health/party.ts'
 import type { RelayInit } from '../../host.ts'
 import type { Target } from '../callers/target.ts'
-import type { Directory } from './directory.ts'
+import type { Directory } from '../../tunnels/directory.ts'
 import type { InstanceChoice } from './instance-choice.ts'
 
 export interface Question {
