@@ -16,7 +16,7 @@ import * as instructions from '../../packages/calls/calls/src/tools/instructions
 import * as callLog from '../../packages/calls/calls/src/log/call-log.ts'
 import * as logLine from '../../packages/calls/calls/src/log/line.ts'
 import * as overview from '../../packages/calls/calls/src/tools/overview.ts'
-import * as relay from '../../packages/calls/calls/src/tunnels/tunnels.ts'
+import * as tunnels from '../../packages/calls/calls/src/tunnels/tunnels.ts'
 import * as toolNames from '../../packages/calls/calls/src/selections/tool-names.ts'
 import * as guards from '../../packages/calls/calls/src/sending/guards.ts'
 import * as foundTools from '../../packages/calls/calls/src/tools/tools.ts'
@@ -266,8 +266,8 @@ const NODES: readonly Row[] = [
   ],
   [
     'time for running calls when a node stops',
-    time(relay.DRAIN_MS),
-    `The node may still accept calls for the first ${time(relay.MOVE_MS)}.`,
+    time(tunnels.DRAIN_MS),
+    `The node may still accept calls for the first ${time(tunnels.MOVE_MS)}.`,
   ],
 ]
 

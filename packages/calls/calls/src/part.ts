@@ -17,7 +17,7 @@ import { taskRoutes } from './api/tasks.ts'
 import { toolRoutes } from './api/tools.ts'
 import { Approvals } from './approval/approvals.ts'
 import { Callability } from './callability/callability.ts'
-import { Calls } from './calling/entered-calls.ts'
+import { EnteredCalls } from './calling/entered-calls.ts'
 import { describeTool } from './tools/describe.ts'
 import { findTools } from './tools/find.ts'
 import type { CallsHost } from './host.ts'
@@ -35,8 +35,10 @@ import { OfferedServices } from './services/offered-services.ts'
 import { overviewFor } from './tools/overview.ts'
 import { answerPeer, cancelAtPeers, passesAtPeers } from './calling/peers.ts'
 import { refusedTools } from './services/refused-tools.ts'
-import { Relay } from './tunnels/tunnels.ts'
-import { relayRoutes } from './relay/routes.ts'
+import { Tunnels } from './tunnels/tunnels.ts'
+import { Relay } from './relay/relay.ts'
+import { tunnelRoutes } from './tunnels/routes.ts'
+import { relayRoute } from './relay/routes.ts'
 import { SameAgents } from './services/same-agents.ts'
 import { Selections } from './selections/selections.ts'
 import { Dispatcher } from './sending/dispatch.ts'
@@ -55,12 +57,13 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   const log = await CallLog.open({ ...host, gaps: () => gaps.list() })
   const recorder = new CallRecorder(host, log)
   const ends = await LoggedEnds.open(host, log, recorder)
-  const relay = new Relay({ ...host, address, recorder, mayRead: (principal) => access.admits(principal) })
-  const dispatcher = new Dispatcher(host.clock, relay)
-  const calls = new Calls(host, dispatcher, recorder)
+  const tunnels = new Tunnels({ ...host, address })
+  const relay = new Relay({ ...host, address, recorder, mayRead: (principal) => access.admits(principal) }, tunnels)
+  const dispatcher = new Dispatcher(host.clock, tunnels)
+  const calls = new EnteredCalls(host, dispatcher, recorder)
   const toolCalls = new ToolCalls(host, calls)
   const offers = new OfferedServices(host.registry)
-  const callability = new Callability(host.registry, relay, offers, (service) => loginLinkOf(host, service))
+  const callability = new Callability(host.registry, tunnels, offers, (service) => loginLinkOf(host, service))
   const sameAgents = new SameAgents(offers, host.verifier)
   const approvals = new Approvals(host.registry, offers, dispatcher)
   const merged = new MergedLog(host, log)
@@ -78,7 +81,8 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
   }
   return {
     routes: [
-      ...relayRoutes(relay, address),
+      relayRoute(address),
+      ...tunnelRoutes(tunnels, address),
       ...toolRoutes(tools),
       callRoute(tools),
       ...taskRoutes(tools),
@@ -111,12 +115,14 @@ export const createPart = async (host: CallsHost): Promise<Part> => {
     async start() {
       reserved?.release()
       if (at && address) await listenAt('relay.listen', listen, () => relay.listen(at, address))
-      await relay.start()
+      await tunnels.start(relay.onLocate)
     },
-    drain: () => {
+    async drain() {
       calls.endStreams()
       watches.stop()
-      return relay.stop()
+      relay.stopListening()
+      await tunnels.stop()
+      relay.stop()
     },
     answer: (body) => answerPeer(body, log, calls, callability, ends),
     stop: () => {

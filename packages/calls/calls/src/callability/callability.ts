@@ -36,7 +36,7 @@ import { guardDown, noLogin, noTunnel, notRunning, reported } from './obstacles.
 import { offerOf, tunnelOf } from '../services/offer.ts'
 import type { OfferedService, OfferedServices } from '../services/offered-services.ts'
 import { usableTools } from '../services/refused-tools.ts'
-import type { Relay } from '../tunnels/tunnels.ts'
+import type { Tunnels } from '../tunnels/tunnels.ts'
 import { askerOf } from '../sending/guards.ts'
 
 const CALLABLE: CallState = { callable: true }
@@ -57,19 +57,19 @@ interface Derived {
 
 export class Callability {
   readonly registry: Registry
-  readonly #relay: Pick<Relay, 'has'>
+  readonly #tunnels: Pick<Tunnels, 'has'>
   readonly #offers: OfferedServices
   readonly #loginLinkOf: (service: CatalogService) => string
   #derived: Derived | undefined
 
   constructor(
     registry: Registry,
-    relay: Pick<Relay, 'has'>,
+    tunnels: Pick<Tunnels, 'has'>,
     offers: OfferedServices,
     loginLinkOf: (service: CatalogService) => string,
   ) {
     this.registry = registry
-    this.#relay = relay
+    this.#tunnels = tunnels
     this.#offers = offers
     this.#loginLinkOf = loginLinkOf
   }
@@ -105,7 +105,7 @@ export class Callability {
     if (ruled?.reason === 'disabled') return ruled
     if (!isRouted(entity)) return notRunning(entity)
     if (ruled !== undefined) return ruled
-    if (!this.#relay.has(isOffered(this.registry, entity) ? tunnelOf(entity) : entity.id))
+    if (!this.#tunnels.has(isOffered(this.registry, entity) ? tunnelOf(entity) : entity.id))
       return isFallback(entity)
         ? notRunning(entity)
         : noTunnel(entity, this.registry.cluster.teams.get(entity.record.developerId)?.name ?? 'TEAM')
@@ -210,7 +210,7 @@ export class Callability {
   lacksTunnels(): boolean {
     return this.#offers.all().some(({ entities }) => {
       const running = entities.filter(isRouted)
-      return running.length > 0 && !running.some((entity) => this.#relay.has(tunnelOf(entity)))
+      return running.length > 0 && !running.some((entity) => this.#tunnels.has(tunnelOf(entity)))
     })
   }
 
@@ -227,7 +227,7 @@ export class Callability {
     const services = this.#offers.all()
     const before = this.#derived?.services === services ? this.#derived : undefined
     const tunnels = before?.tunnels ?? [...new Set(services.flatMap(({ entities }) => entities.map(tunnelOf)))]
-    const open = `${tunnels.map((tunnel) => Number(this.#relay.has(tunnel))).join('')} ${this.registry.rules.version}`
+    const open = `${tunnels.map((tunnel) => Number(this.#tunnels.has(tunnel))).join('')} ${this.registry.rules.version}`
     this.#derived = before?.open === open ? before : { services, tunnels, open, usable: new LruMap(RIGHTS_MAX) }
     return this.#derived
   }

@@ -54,7 +54,7 @@ const TOO_LARGE = notRun('payload_too_large', `the arguments are larger than ${a
 const UNLOGGED =
   /^(?:initialize|ping|server\/discover|logging\/setLevel|subscriptions\/listen|completion\/complete|tasks\/get|.*\/list)$/
 
-export class Calls {
+export class EnteredCalls {
   readonly links = new ResourceLinks()
   /** The holder of the session that a connection to `/mcp` has at a service. A watcher that has restarted cannot know of it. */
   readonly holders = new LruMap<string, string>(HOLDERS_MAX)

@@ -5,7 +5,7 @@
 import { type NodeId, parseServiceId, type ServiceId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Callability } from '../callability/callability.ts'
-import type { Calls } from './entered-calls.ts'
+import type { EnteredCalls } from './entered-calls.ts'
 import type { CallsHost } from '../host.ts'
 import type { CallLog } from '../log/call-log.ts'
 import { Filter, fromBytes, Page, toBytes } from '../log/line.ts'
@@ -27,7 +27,7 @@ const LIMITS = { timeoutMs: 12_000, maxResponseBytes: 1024 * 1024 }
 export const answerPeer = async (
   body: Uint8Array,
   log: CallLog,
-  calls: Calls,
+  calls: EnteredCalls,
   callability: Callability,
   loggedEnds: LoggedEnds,
 ): Promise<Uint8Array> => {

@@ -15,7 +15,7 @@ import {
   reworded,
   toolRequest,
 } from '@rollcall/protocol'
-import type { Calls } from './entered-calls.ts'
+import type { EnteredCalls } from './entered-calls.ts'
 import type { CallsHost } from '../host.ts'
 import { asksForLogin } from '../logins/links.ts'
 import { linkAtPeers, tellHolder } from './peers.ts'
@@ -29,9 +29,9 @@ const NO_LINK = fail('not_found', 'no result of your calls has linked to this re
 
 export class ToolCalls {
   readonly #host: CallsHost
-  readonly #calls: Calls
+  readonly #calls: EnteredCalls
 
-  constructor(host: CallsHost, calls: Calls) {
+  constructor(host: CallsHost, calls: EnteredCalls) {
     this.#host = host
     this.#calls = calls
   }

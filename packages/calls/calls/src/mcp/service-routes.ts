@@ -28,7 +28,7 @@ import {
   WINDOW_HEADER,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Calls } from '../calling/entered-calls.ts'
+import type { EnteredCalls } from '../calling/entered-calls.ts'
 import type { McpCall } from '../tools/tools.ts'
 import { ClientAnswer } from './client-answer.ts'
 import { JsonRpcError, JsonRpcMessage, MCP_ROUTE, modelOf } from './routes.ts'
@@ -48,7 +48,7 @@ const VERBS = {
   DELETE: { id: 'endServiceSession', summary: 'End an MCP session at a service', answer: Type.String() },
 } as const
 
-export const serviceRoutes = (calls: Calls): readonly Route[] =>
+export const serviceRoutes = (calls: EnteredCalls): readonly Route[] =>
   (['POST', 'GET', 'DELETE'] as const).map((verb) =>
     route({
       id: VERBS[verb].id,
@@ -72,7 +72,7 @@ export const serviceRoutes = (calls: Calls): readonly Route[] =>
     }),
   )
 
-const answer = async (calls: Calls, verb: McpCall['verb'], call: ServiceCall): Promise<Result<unknown>> => {
+const answer = async (calls: EnteredCalls, verb: McpCall['verb'], call: ServiceCall): Promise<Result<unknown>> => {
   const { context, request, reply, params, body } = call
   const { principal: caller, callerAddress: address, id: requestId } = request
   // Only its status and its challenge make a client log in, or renew its token.

@@ -2,7 +2,7 @@
 import type { RelayedAnswer } from '@rollcall/module'
 import type { EntityId, NodeId, Result } from '@rollcall/protocol'
 import { CARD_READER, HEADER } from '@rollcall/tunnel'
-import type { Calls } from '../tunnels/tunnel-calls.ts'
+import type { TunnelCalls } from '../tunnels/tunnel-calls.ts'
 import { sendOwn } from '../tunnels/own-request.ts'
 
 export interface CardRequest {
@@ -15,7 +15,7 @@ export interface CardRequest {
 }
 
 export const requestCard = (
-  calls: Calls,
+  calls: TunnelCalls,
   { agent, node, path, root, signal }: CardRequest,
 ): Promise<Result<RelayedAnswer>> => {
   const { host, protocol, pathname } = new URL(root)

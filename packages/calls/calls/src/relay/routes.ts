@@ -1,26 +1,12 @@
-/** The routes of the API for the relay: its address, and the sockets for tunnels. */
+/** The route of the API that tells the address of the relay. */
 
-import { type Call, type Route, route } from '@rollcall/module'
-import { type Failure, fail, ok, type RelayAddress } from '@rollcall/protocol'
+import { type Route, route } from '@rollcall/module'
+import { ok, type RelayAddress } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Relay } from '../tunnels/tunnels.ts'
 import { NO_RELAY } from '../tunnels/handshake.ts'
 
-const SOCKET = {
-  access: 'public',
-  cost: 'read',
-  served: 'local',
-  hasHead: false,
-  handler: ({ reply }: Call): Failure => {
-    reply.headers({ upgrade: 'websocket', connection: 'Upgrade' })
-    return fail(
-      'protocol_incompatible',
-      'expected a WebSocket upgrade; proxies must forward the Upgrade and Connection headers',
-    )
-  },
-} as const
 
-export const relayRoutes = (relay: Relay, address: RelayAddress | undefined): readonly Route[] => [
+export const relayRoute = (address: RelayAddress | undefined): Route =>
   route({
     id: 'getRelay',
     endpoint: 'GET /v1/relay',
@@ -39,30 +25,5 @@ export const relayRoutes = (relay: Relay, address: RelayAddress | undefined): re
       },
     },
     handler: () => (address === undefined ? NO_RELAY : ok(address)),
-  }),
-  route({
-    ...SOCKET,
-    id: 'openTunnel',
-    endpoint: 'GET /v1/tunnel',
-    upgrade: (...upgrade) => (address === undefined ? NO_RELAY : relay.acceptTunnel(...upgrade)),
-    docs: {
-      summary: 'Tunnel through which the relay calls an exposed agent',
-      description:
-        'WebSocket. challenge → hello, signed by the entity → welcome. Binary messages then carry HTTP/2, in which the node is the client.',
-      tag: 'heartbeat',
-      responses: {},
-    },
-  }),
-  route({
-    ...SOCKET,
-    id: 'openCallTunnel',
-    endpoint: 'GET /v1/calls/tunnel',
-    upgrade: (...upgrade) => relay.acceptTunnel(...upgrade),
-    docs: {
-      summary: 'Tunnel through which nodes call the tools that a watcher offers for a team',
-      description: 'Like /v1/tunnel, with a token of the team and its id in the hello. It needs no relay.listen.',
-      tag: 'heartbeat',
-      responses: {},
-    },
-  }),
-]
+  })
+

@@ -16,7 +16,7 @@ import {
 import { REPLACED } from '../logins/replaced.ts'
 import { tunnelOf } from '../services/offer.ts'
 import { NOT_CONNECTED } from '../tunnels/call.ts'
-import type { Relay, WatcherRequest } from '../tunnels/tunnels.ts'
+import type { Tunnels, WatcherRequest } from '../tunnels/tunnels.ts'
 import { offline } from '../services/route-call.ts'
 import type { Choice } from './choices.ts'
 
@@ -66,9 +66,9 @@ const bestOf = (
 
 export class Dispatcher {
   readonly #clock: Clock
-  readonly #tunnels: Pick<Relay, 'has' | 'send'>
+  readonly #tunnels: Pick<Tunnels, 'has' | 'send'>
 
-  constructor(clock: Clock, tunnels: Pick<Relay, 'has' | 'send'>) {
+  constructor(clock: Clock, tunnels: Pick<Tunnels, 'has' | 'send'>) {
     this.#clock = clock
     this.#tunnels = tunnels
   }

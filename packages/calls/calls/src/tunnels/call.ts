@@ -4,8 +4,8 @@ import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Clock } from '@rollcall/core'
 import { type CallFailure, type ErrorCode, mayHaveRun, notRun, withRetry } from '@rollcall/protocol'
 import { CARD_READER, failureIn, HEADER, pump, type RequestSender } from '@rollcall/tunnel'
-import type { RelayInit } from '../host.ts'
 import type { Share } from './quota.ts'
+import type { CallsHost } from '../host.ts'
 
 /** The side from which a call came: a caller, another node, or this node. */
 export interface Downstream {
@@ -42,7 +42,7 @@ const INTERRUPTED = mayHaveRun('call_interrupted', 'the connection to the agent 
 
 export class Call {
   readonly #init: CallInit
-  readonly #settings: RelayInit['config']['relay']
+  readonly #settings: CallsHost['config']['relay']
   readonly #clock: Clock
   readonly #bytes = { sent: 0, received: 0 }
   #stream: Duplex | undefined
@@ -51,7 +51,7 @@ export class Call {
   #isOver = false
   #activeMs: number
 
-  constructor(init: CallInit, { config, clock }: Pick<RelayInit, 'config' | 'clock'>) {
+  constructor(init: CallInit, { config, clock }: Pick<CallsHost, 'config' | 'clock'>) {
     this.#init = init
     this.#settings = config.relay
     this.#clock = clock

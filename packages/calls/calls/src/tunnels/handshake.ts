@@ -17,9 +17,15 @@ import {
   tunnelProofBytes,
 } from '@rollcall/protocol'
 import type { WebSocket } from 'ws'
-import type { RelayInit } from '../host.ts'
+import type { CallsHost } from '../host.ts'
+import type { RelayAddress } from '@rollcall/protocol'
 
 const HELLO_MS = 10_000
+
+export interface TunnelsInit extends CallsHost {
+  /** Of the relay. Undefined without `relay.listen`: the node then accepts only the tunnels of watchers. */
+  readonly address: RelayAddress | undefined
+}
 
 export const NO_RELAY: Failure = fail('not_found', 'this node has no relay; set relay.listen')
 const NO_TEAM = fail('forbidden', 'only services of a team that `rollcall team create` made can be callable')
@@ -35,7 +41,7 @@ export interface Greeted {
   readonly isPlain: boolean
 }
 
-export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Result<Greeted>> => {
+export const handshake = async (socket: WebSocket, init: TunnelsInit): Promise<Result<Greeted>> => {
   const { cluster, entities } = init.registry
   const nonce = base64Url(init.random.bytes(16))
   socket.send(JSON.stringify({ type: 'challenge', nonce, node_id: cluster.nodeId }))
@@ -68,7 +74,7 @@ export const handshake = async (socket: WebSocket, init: RelayInit): Promise<Res
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 
-const firstMessage = (socket: WebSocket, { clock }: RelayInit): Promise<string | undefined> =>
+const firstMessage = (socket: WebSocket, { clock }: TunnelsInit): Promise<string | undefined> =>
   new Promise((resolve) => {
     const cancel = clock.schedule(HELLO_MS, () => resolve(undefined))
     const settle = (text?: string): void => {

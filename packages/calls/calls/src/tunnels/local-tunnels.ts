@@ -15,8 +15,8 @@ import {
   socketStream,
 } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
-import type { RelayInit } from '../host.ts'
 import { handshake } from './handshake.ts'
+import type { TunnelsInit } from './handshake.ts'
 
 /** An agent that moves has two tunnels for a moment, and one that lost its network leaves dead ones behind. */
 const PER_ENTITY_MAX = 4
@@ -45,10 +45,10 @@ interface Connection {
   isMoved: boolean
 }
 
-export class Tunnels {
+export class LocalTunnels {
   /** Time at which the newest tunnel of each entity opened. */
   readonly times = new Map<EntityId, number>()
-  readonly #init: RelayInit
+  readonly #init: TunnelsInit
   readonly #cluster: Cluster
   readonly #onChange: (id: EntityId, openedMs: number) => void
   readonly #server: WebSocketServer
@@ -59,7 +59,7 @@ export class Tunnels {
   readonly #byEntity = new Map<EntityId, readonly Tunnel[]>()
 
   /** `onChange` gets the time 0 when an entity has no tunnel anymore. */
-  constructor(init: RelayInit, onChange: (id: EntityId, openedMs: number) => void) {
+  constructor(init: TunnelsInit, onChange: (id: EntityId, openedMs: number) => void) {
     this.#init = init
     this.#cluster = init.registry.cluster
     this.#onChange = onChange

@@ -2,24 +2,22 @@
 
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Duplex } from 'node:stream'
-import { text } from 'node:stream/consumers'
 import { type EntityId, type NodeId, notRun, parseEntityId } from '@rollcall/protocol'
-import { canRespond, cut, endToEnd, HEADER, Receiver, refuse } from '@rollcall/tunnel'
+import { cut, endToEnd, HEADER, Receiver, refuse } from '@rollcall/tunnel'
 import type { Downstream } from './call.ts'
-import type { Calls } from './tunnel-calls.ts'
+import type { TunnelCalls } from './tunnel-calls.ts'
 import type { TunnelTimes } from './directory.ts'
-import type { Locate, Located, Question } from '../relay/routing/locator.ts'
-import { fromHeader, JSON_HEADER, LOCATE_PATH, TUNNELS_PATH, toHeader, tunnelLine } from './peer-messages.ts'
+import { LOCATE_PATH, TUNNELS_PATH, tunnelLine } from './peer-messages.ts'
 
 /** More than the lines of all tunnels that a node may have. A peer that lags further starts again. */
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024
 
+export type OnRequest = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void
+
 export interface PeerServerInit {
   readonly self: NodeId
-  readonly calls: Calls
+  readonly calls: TunnelCalls
   readonly tunnels: TunnelTimes
-  /** Undefined on an edge node. */
-  readonly locate: Locate | undefined
 }
 
 export class PeerServer {
@@ -31,9 +29,9 @@ export class PeerServer {
     this.#init = init
   }
 
-  serve(transport: Duplex, peer: NodeId): void {
+  serve(transport: Duplex, peer: NodeId, onLocate: OnRequest | undefined): void {
     this.#receivers.get(peer)?.destroy()
-    const receiver = new Receiver(transport, (stream, headers) => this.#onRequest(stream, headers, peer))
+    const receiver = new Receiver(transport, (stream, headers) => this.#onRequest(stream, headers, peer, onLocate))
     this.#receivers.set(peer, receiver)
     transport.once('close', () => {
       if (this.#receivers.get(peer) !== receiver) return
@@ -57,8 +55,8 @@ export class PeerServer {
     for (const receiver of this.#receivers.values()) receiver.destroy()
   }
 
-  #onRequest(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, peer: NodeId): void {
-    const { self, calls, tunnels, locate } = this.#init
+  #onRequest(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, peer: NodeId, onLocate: OnRequest | undefined): void {
+    const { self, calls, tunnels } = this.#init
     const agent = parseEntityId(String(headers[HEADER.agent]))
     const { ':method': method, ':path': path } = headers
     if (agent !== undefined) {
@@ -69,24 +67,12 @@ export class PeerServer {
       this.#watchers.set(peer, stream)
       stream.respond({ ':status': 200 })
       stream.write([...tunnels].map((tunnel) => tunnelLine(...tunnel)).join(''))
-    } else if (path === LOCATE_PATH && locate !== undefined) {
-      locate(fromHeader(headers[JSON_HEADER]) as Question).then(
-        (found) => answerEdge(stream, found),
-        () => cut(stream),
-      )
+    } else if (path === LOCATE_PATH && onLocate !== undefined) {
+      onLocate(stream, headers)
     } else refuse(stream, notRun('not_found', 'this node does not answer this request'))
   }
 }
 
-/** The bytes of the call never pass this node, so only the edge node knows how its line ends. */
-const answerEdge = async (stream: ServerHttp2Stream, { endLine, ...found }: Located): Promise<void> => {
-  if (!canRespond(stream)) return endLine?.('canceled')
-  stream.respond({ ':status': endLine ? 200 : 204, [JSON_HEADER]: toHeader(found) })
-  if (endLine === undefined) return
-  stream.end()
-  const outcome = await text(stream).catch(() => '')
-  endLine(outcome || 'call_interrupted')
-}
 
 const downstreamOf = (stream: ServerHttp2Stream): Downstream => ({
   body: stream.endAfterHeaders ? undefined : stream,

@@ -2,7 +2,7 @@ import type { Clock, Metrics } from '@rollcall/core'
 import { rateLimited } from '@rollcall/http'
 import { ok, type Result } from '@rollcall/protocol'
 import { TokenBuckets } from '@rollcall/utils'
-import type { RelayInit } from '../host.ts'
+import type { CallsHost } from '../host.ts'
 
 /** The part of a quota that one call holds. */
 export interface Share {
@@ -21,7 +21,7 @@ export class Quota {
 
   constructor(
     kind: 'caller' | 'agent',
-    settings: RelayInit['config']['relay'],
+    settings: CallsHost['config']['relay'],
     { clock, metrics }: { clock: Clock; metrics: Metrics },
   ) {
     const onEvicted = (): void => metrics.count('dropped_total', { queue: 'rate_limits', reason: 'table_full' })

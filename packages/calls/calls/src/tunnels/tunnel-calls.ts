@@ -2,9 +2,9 @@ import { rateLimited } from '@rollcall/http'
 import { type Attempt, beforeSending, type EntityId, mayHaveRun, type NodeId, notRun, ok } from '@rollcall/protocol'
 import type { RequestSender } from '@rollcall/tunnel'
 import { ShortLivedMap } from '@rollcall/utils'
-import type { RelayInit } from '../host.ts'
 import { Quota } from './quota.ts'
 import { Call, type CallInit, type CallResult, NOT_CONNECTED } from './call.ts'
+import type { CallsHost } from '../host.ts'
 
 const STOPPING = notRun('node_not_ready', 'the node is stopping; the request was not sent')
 
@@ -22,15 +22,15 @@ export interface Dispatch extends Omit<CallInit, 'sender'> {
 }
 
 /** The open calls of this node. The quota of an agent counts here, where its tunnel ends, and so for the whole cluster. */
-export class Calls {
-  readonly #init: RelayInit
+export class TunnelCalls {
+  readonly #init: CallsHost
   readonly #senders: Senders
   readonly #agents: Quota
   readonly #open = new ShortLivedMap<number, Call>()
   #lastNumber = 0
   #isClosed = false
 
-  constructor(init: RelayInit, senders: Senders) {
+  constructor(init: CallsHost, senders: Senders) {
     this.#init = init
     this.#senders = senders
     this.#agents = new Quota('agent', init.config.relay, init)

@@ -1,37 +1,20 @@
-import { once } from 'node:events'
-import type { IncomingMessage, Server } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { Registry } from '@rollcall/core'
-import { followRenewals } from '@rollcall/http'
-import type { RelayedAnswer } from '@rollcall/module'
-import {
-  type Attempt,
-  beforeSending,
-  type EntityId,
-  type Failure,
-  fail,
-  type HostPort,
-  type RelayAddress,
-  type Result,
-  relayRootOf,
-} from '@rollcall/protocol'
+import { type Attempt, beforeSending, type EntityId, type Failure, fail } from '@rollcall/protocol'
 import { HEADER, READ_AHEAD_BYTES } from '@rollcall/tunnel'
-import type { RelayInit } from '../host.ts'
 import { Quota } from './quota.ts'
-import { Entry } from '../relay/callers/entry.ts'
-import { createListener } from '../relay/callers/listener.ts'
 import { NOT_CONNECTED } from './call.ts'
-import { Calls } from './tunnel-calls.ts'
-import { logging } from '../relay/routing/logged.ts'
+import { TunnelCalls } from './tunnel-calls.ts'
 import { sendOwn } from './own-request.ts'
-import { requestCard } from '../relay/card-request.ts'
 import { PeerLinks } from './peer-links.ts'
 import { PeerServer } from './peer-server.ts'
-import { remoteLocator } from '../relay/routing/remote-locator.ts'
 import { Directory } from './directory.ts'
-import { InstanceChoice } from '../relay/routing/instance-choice.ts'
-import { type Locate, locator } from '../relay/routing/locator.ts'
-import { Tunnels } from './local-tunnels.ts'
+import { LocalTunnels } from './local-tunnels.ts'
+import type { TunnelsInit } from './handshake.ts'
+import type { NodeId } from '@rollcall/protocol'
+import type { Sender } from '@rollcall/tunnel'
+import type { OnRequest } from './peer-server.ts'
 
 const SWEEP_MS = 250
 /** Time in which a node that stops still takes calls, while its agents move. */
@@ -51,98 +34,77 @@ export interface WatcherRequest {
   readonly isEndless?: boolean
 }
 
-/** Connects the parts of the relay, and starts and stops them. */
-export class Relay {
-  readonly #init: RelayInit
+/** Carries requests into the tunnel of a watcher or an exposed agent, at whichever node of the cluster it ends. */
+export class Tunnels {
+  readonly directory = new Directory()
+  readonly calls: TunnelCalls
+  /** One caller has one quota, for its calls of tools and of exposed agents together. */
+  readonly callers: Quota
+  readonly #init: TunnelsInit
   readonly #registry: Registry
-  readonly #directory = new Directory()
-  readonly #tunnels: Tunnels
+  readonly #local: LocalTunnels
   readonly #links: PeerLinks
-  readonly #calls: Calls
   readonly #peerServer: PeerServer
-  readonly #locate: Locate
-  readonly #callers: Quota
-  readonly #subscriptions: (() => void)[] = []
   #cancelSweep = (): void => undefined
-  #listener: Server | undefined
+  #unsubscribe = (): void => undefined
   /** Most clusters have neither exposed agents nor teams, and then keep no sessions between their nodes. */
-  #isNeeded = false
+  #isNeeded: boolean
   #isStopping = false
 
-  constructor(init: RelayInit) {
+  constructor(init: TunnelsInit) {
     this.#init = init
     this.#registry = init.registry
     const self = this.#registry.cluster.nodeId
-    const tunnels = new Tunnels(init, (id, openedMs) => this.#peerServer.announce(id, openedMs))
-    const links = new PeerLinks(init, this.#directory)
-    const calls = new Calls(init, {
+    const local = new LocalTunnels(init, (id, openedMs) => this.#peerServer.announce(id, openedMs))
+    const links = new PeerLinks(init, this.directory)
+    const calls = new TunnelCalls(init, {
       self,
-      toAgent: (id) => tunnels.senderOf(id),
+      toAgent: (id) => local.senderOf(id),
       toNode: (node) => links.senders.get(node),
     })
-    const locate =
-      init.config.node.mode === 'edge'
-        ? undefined
-        : logging(init.recorder, locator(init, this.#directory, new InstanceChoice(init)))
-    this.#locate = locate ?? remoteLocator(links.senders, init.clock)
-    this.#callers = new Quota('caller', init.config.relay, init)
-    this.#directory.add(self, tunnels.times)
-    this.#tunnels = tunnels
+    this.#isNeeded = init.address !== undefined
+    this.callers = new Quota('caller', init.config.relay, init)
+    this.directory.add(self, local.times)
+    this.#local = local
     this.#links = links
-    this.#calls = calls
-    this.#peerServer = new PeerServer({
-      self,
-      calls,
-      tunnels: tunnels.times,
-      locate,
-    })
+    this.calls = calls
+    this.#peerServer = new PeerServer({ self, calls, tunnels: local.times })
   }
 
-  /** Rejects if the address is unavailable. */
-  async listen(at: HostPort, address: RelayAddress): Promise<void> {
-    const { tls, log } = this.#init
-    const entry = new Entry(
-      { ...this.#init, address },
-      { calls: this.#calls, locate: this.#locate, callers: this.#callers },
-    )
-    this.#listener = createListener(this.#init, (exchange) => void entry.serve(exchange))
-    await once(this.#listener.listen({ ...at, backlog: 4_096 }), 'listening')
-    this.#listener.on('error', (error) => log.warn('relay cannot accept a connection', { error }))
-    if (tls !== undefined) this.#subscriptions.push(followRenewals(this.#listener, tls))
-    this.#isNeeded = true
-    log.info(`relay started: ${address.url}`)
+  /** The sessions to other nodes. */
+  get senders(): ReadonlyMap<NodeId, Sender> {
+    return this.#links.senders
   }
 
-  async start(): Promise<void> {
+  /** @param onLocate undefined on an edge node, which cannot tell others where a relayed request goes. */
+  async start(onLocate: OnRequest | undefined): Promise<void> {
     await this.#init.peers.accept(READ_AHEAD_BYTES, (stream, peer) => {
       if (this.#isStopping) return void stream.destroy()
-      this.#peerServer.serve(stream, peer)
+      this.#peerServer.serve(stream, peer, onLocate)
       void this.#links.open(peer)
     })
-    this.#subscriptions.push(
-      this.#registry.events.subscribe({
+    this.#unsubscribe = this.#registry.events.subscribe({
         listener: ({ type, entityId }) => {
-          if (type === 'deregistered' && entityId !== undefined) this.#tunnels.terminate(entityId)
+          if (type === 'deregistered' && entityId !== undefined) this.#local.terminate(entityId)
         },
-      }),
-    )
+      })
     this.#sweep()
   }
 
-  acceptTunnel(request: IncomingMessage, socket: Duplex, head: Buffer, address: string): Failure | undefined {
+  accept(request: IncomingMessage, socket: Duplex, head: Buffer, address: string): Failure | undefined {
     if (this.#isStopping) return fail('node_not_ready', 'the node is stopping')
-    return this.#tunnels.accept(request, socket, head, address)
+    return this.#local.accept(request, socket, head, address)
   }
 
   has(tunnel: EntityId): boolean {
-    return this.#directory.nodeOf(tunnel) !== undefined
+    return this.directory.nodeOf(tunnel) !== undefined
   }
 
   /** Sends the request once, and returns the body of the answer. */
   async send(tunnel: EntityId, { path, caller, text, signal, isEndless }: WatcherRequest): Promise<Attempt<Readable>> {
-    const node = this.#directory.nodeOf(tunnel)
+    const node = this.directory.nodeOf(tunnel)
     if (node === undefined) return NOT_CONNECTED
-    const share = this.#callers.enter(caller)
+    const share = this.callers.enter(caller)
     if (!share.ok) return beforeSending(share)
     const headers = {
       ':method': 'POST',
@@ -150,49 +112,36 @@ export class Relay {
       [HEADER.agent]: tunnel,
       ...(isEndless && { [HEADER.endless]: '1' }),
     }
-    return sendOwn(this.#calls, { agent: tunnel, node, headers, text, shares: [share.value], signal })
-  }
-
-  async requestCard(
-    address: RelayAddress,
-    agent: EntityId,
-    path: string,
-    signal: AbortSignal,
-  ): Promise<Result<RelayedAnswer>> {
-    const node = this.#directory.nodeOf(agent)
-    if (node === undefined) return NOT_CONNECTED
-    return requestCard(this.#calls, { agent, node, path, signal, root: relayRootOf(address, agent) })
+    return sendOwn(this.calls, { agent: tunnel, node, headers, text, shares: [share.value], signal })
   }
 
   /** Asks the agents to move, and waits for them and for running calls. */
   async stop(): Promise<void> {
     this.#isStopping = true
-    this.#listener?.close()
-    this.#tunnels.move()
-    if (this.#calls.size > 0 || this.#tunnels.times.size > 0) await this.#drain()
+    this.#local.move()
+    if (this.calls.size > 0 || this.#local.times.size > 0) await this.#drain()
     // Tunnels need their pings until here.
     this.#cancelSweep()
-    for (const end of this.#subscriptions) end()
-    this.#calls.failAll()
-    this.#tunnels.terminate()
+    this.#unsubscribe()
+    this.calls.failAll()
+    this.#local.terminate()
     this.#links.stop()
     this.#peerServer.stop()
-    // The answers about interrupted calls are written first.
+    // The answers about interrupted calls are written before the connections of their callers close.
     await new Promise(setImmediate)
-    this.#listener?.closeAllConnections()
   }
 
   async #drain(): Promise<void> {
     const startedMs = this.#init.clock.monotonicMs()
     // A watcher may know no other node. If it does, calls of its tools wait for the next tunnel.
-    const canMove = (): boolean => this.#tunnels.hasAgents && this.#links.senders.size > 0
-    await this.#waitWhile(() => this.#calls.size > 0 || canMove(), startedMs + MOVE_MS)
-    for (const id of this.#tunnels.times.keys()) this.#peerServer.announce(id, 0)
+    const canMove = (): boolean => this.#local.hasAgents && this.#links.senders.size > 0
+    await this.#waitWhile(() => this.calls.size > 0 || canMove(), startedMs + MOVE_MS)
+    for (const id of this.#local.times.keys()) this.#peerServer.announce(id, 0)
     await this.#flush()
-    this.#calls.close()
-    if (this.#calls.hasCallers)
-      this.#init.log.info(`waiting for running calls, at most ${DRAIN_MS / 1000} s`, { calls: this.#calls.size })
-    await this.#waitWhile(() => this.#calls.hasCallers, startedMs + DRAIN_MS)
+    this.calls.close()
+    if (this.calls.hasCallers)
+      this.#init.log.info(`waiting for running calls, at most ${DRAIN_MS / 1000} s`, { calls: this.calls.size })
+    await this.#waitWhile(() => this.calls.hasCallers, startedMs + DRAIN_MS)
     await this.#flush()
   }
 
@@ -215,9 +164,9 @@ export class Relay {
     this.#isNeeded ||= this.#registry.cluster.teams.list().length > 0
     if (!this.#isNeeded) return
     this.#links.sweep()
-    this.#calls.sweep()
-    this.#tunnels.sweep()
+    this.calls.sweep()
+    this.#local.sweep()
     // The heartbeats of the agents leave for the same reasons, such as a drain.
-    if (this.#tunnels.times.size > 0 && !this.#registry.cluster.readiness('sessions').ready) this.#tunnels.move()
+    if (this.#local.times.size > 0 && !this.#registry.cluster.readiness('sessions').ready) this.#local.move()
   }
 }

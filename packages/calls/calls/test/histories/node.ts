@@ -1,6 +1,6 @@
 /** The real calls of a node, above a registry that only holds the instances and the rules. The simulator tests the real one. */
 import { mayHaveRun, ok, ruleOf } from '@rollcall/protocol'
-import { Calls } from '../../src/calling/entered-calls.ts'
+import { EnteredCalls } from '../../src/calling/entered-calls.ts'
 import { Connections } from '../../src/sending/connections.ts'
 import { tunnelOf } from '../../src/services/offer.ts'
 import { answerPeer } from '../../src/calling/peers.ts'
@@ -89,7 +89,7 @@ export class Node {
     }
     run.killed = new Promise((kill) => Object.assign(run, { kill }))
     run.dispatcher = new Dispatcher(world.clock, { has, send })
-    run.calls = new Calls(host, run.dispatcher, { begin: () => ({ id: 'logged', end: () => undefined }) })
+    run.calls = new EnteredCalls(host, run.dispatcher, { begin: () => ({ id: 'logged', end: () => undefined }) })
     run.connections = new Connections(host, run.dispatcher)
     run.tools = new ToolCalls(host, run.calls)
     this.#run = run

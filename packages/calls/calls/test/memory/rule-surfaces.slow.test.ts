@@ -189,10 +189,10 @@ const walk = async (node, token) => {
 }
 const ran = () => [...ledger.ran, ...secret.ran].map(({ name }) => name).concat(agent.ran.map(() => 'agent'))
 
-test('the walk has every route of the module, apart from those of the relay', async () => {
+test('the walk has every route of the module, apart from those of the relay and the tunnels', async () => {
   const folder = new URL('../../src/', import.meta.url)
   const files = readdirSync(folder, { recursive: true }).filter(
-    (path) => path.endsWith('.ts') && !path.startsWith('relay/'),
+    (path) => path.endsWith('.ts') && !/^(?:relay|tunnels)\//.test(path),
   )
   const source = files.map((path) => readFileSync(new URL(path, folder), 'utf8')).join()
   const { paths } = await (await fetch(`${b.url}/openapi.json`)).json()

@@ -1,5 +1,5 @@
 import { ANONYMOUS, type Principal } from '@rollcall/core'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 import type { CallResult } from '../../tunnels/call.ts'
 
 /** Pairs of team and agent with series of their own. Users choose both, so their number has no other bound. */

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { ANONYMOUS, type Principal } from '@rollcall/core'
 import type { Login } from '@rollcall/http'
 import { fail, parseJsonObject, textsIn } from '@rollcall/protocol'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 
 export interface Credentials {
   readonly principal: Principal

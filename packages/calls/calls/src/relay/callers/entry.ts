@@ -15,13 +15,13 @@ import {
   reworded,
 } from '@rollcall/protocol'
 import { HEADER } from '@rollcall/tunnel'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 import type { Quota } from '../../tunnels/quota.ts'
 import { onRulesOf } from '../../services/rule-changes.ts'
 import type { CallResult } from '../../tunnels/call.ts'
 import { type Call, type Downstream, NOT_CONNECTED } from '../../tunnels/call.ts'
 import { CallCounts } from './call-counts.ts'
-import type { Calls } from '../../tunnels/tunnel-calls.ts'
+import type { TunnelCalls } from '../../tunnels/tunnel-calls.ts'
 import type { Destination } from '../routing/locator.ts'
 import { type Locate, type Question, withLastHeartbeat } from '../routing/locator.ts'
 import { credentialsOf } from './credentials.ts'
@@ -54,12 +54,12 @@ type EntryInit = RelayInit & { readonly address: RelayAddress }
 
 export class Entry {
   readonly #init: EntryInit
-  readonly #calls: Calls
+  readonly #calls: TunnelCalls
   readonly #locate: Locate
   readonly #callers: Quota
   readonly #counts: CallCounts
 
-  constructor(init: EntryInit, parts: { readonly calls: Calls; readonly locate: Locate; readonly callers: Quota }) {
+  constructor(init: EntryInit, parts: { readonly calls: TunnelCalls; readonly locate: Locate; readonly callers: Quota }) {
     this.#init = init
     this.#calls = parts.calls
     this.#locate = parts.locate

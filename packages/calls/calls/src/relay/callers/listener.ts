@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import { AddressCounts, isWebSocketHandshake, requestIdOf, spareFiles, writeFailure } from '@rollcall/http'
 import { type Failure, fail, parseIp } from '@rollcall/protocol'
 import { HEADER, ignoreError } from '@rollcall/tunnel'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 import { Exchange } from './exchange.ts'
 import { NO_PROXY } from './target.ts'
 

@@ -2,7 +2,7 @@
 import type { Principal } from '@rollcall/core'
 import { challengeOf, type RelayResource } from '@rollcall/http'
 import type { CallFailure, Failure } from '@rollcall/protocol'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 import type { Exchange } from './exchange.ts'
 import { requestedBy } from './target.ts'
 

@@ -7,7 +7,7 @@ import { declaredProtocols, foldText } from '@rollcall/protocol'
 import { FailureStreaks } from '@rollcall/utils'
 import { partyOf } from '../../health/party.ts'
 import { Trials } from '../../health/trials.ts'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 import { hashFor } from '../../services/route-call.ts'
 
 /** Outcomes as the log of calls has them. `tool_error` stands for a status of 500 or more. */

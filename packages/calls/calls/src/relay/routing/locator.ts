@@ -14,7 +14,7 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { partyOf } from '../../health/party.ts'
-import type { RelayInit } from '../../host.ts'
+import type { RelayInit } from '../init.ts'
 import type { Target } from '../callers/target.ts'
 import type { Directory } from '../../tunnels/directory.ts'
 import type { InstanceChoice } from './instance-choice.ts'

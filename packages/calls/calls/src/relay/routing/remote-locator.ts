@@ -4,8 +4,17 @@ import type { Clock } from '@rollcall/core'
 import { fail, type NodeId } from '@rollcall/protocol'
 import type { Sender } from '@rollcall/tunnel'
 import type { Locate, Located, Question } from '../routing/locator.ts'
-import { fromHeader, JSON_HEADER, LOCATE_PATH, toHeader } from '../../tunnels/peer-messages.ts'
+import { LOCATE_PATH } from '../../tunnels/peer-messages.ts'
+import type { ServerHttp2Stream } from 'node:http2'
+import { text } from 'node:stream/consumers'
+import { canRespond, cut } from '@rollcall/tunnel'
+import type { OnRequest } from '../../tunnels/peer-server.ts'
 
+/**
+ * Question and answer are JSON in this header. If the full node has logged the call, it answers 200 instead of 204, and the body of the
+ * request then tells it the outcome.
+ */
+const JSON_HEADER = 'rollcall-json'
 const ANSWER_MS = 2_000
 
 export const remoteLocator = (senders: ReadonlyMap<NodeId, Sender>, clock: Clock): Locate => {
@@ -43,3 +52,28 @@ const ask = (sender: Sender, question: Question, clock: Clock): Promise<Located 
       resolve(undefined)
     })
   })
+
+
+const toHeader = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64')
+
+/** @throws SyntaxError */
+const fromHeader = (text: unknown): unknown => JSON.parse(Buffer.from(String(text), 'base64').toString())
+
+/** The side of the full node. */
+export const answeringEdges =
+  (locate: Locate): OnRequest =>
+  (stream, headers) =>
+    void locate(fromHeader(headers[JSON_HEADER]) as Question).then(
+      (found) => answerEdge(stream, found),
+      () => cut(stream),
+    )
+
+/** The bytes of the call never pass this node, so only the edge node knows how its line ends. */
+const answerEdge = async (stream: ServerHttp2Stream, { endLine, ...found }: Located): Promise<void> => {
+  if (!canRespond(stream)) return endLine?.('canceled')
+  stream.respond({ ':status': endLine ? 200 : 204, [JSON_HEADER]: toHeader(found) })
+  if (endLine === undefined) return
+  stream.end()
+  const outcome = await text(stream).catch(() => '')
+  endLine(outcome || 'call_interrupted')
+}
