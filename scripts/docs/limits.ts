@@ -11,15 +11,15 @@ import {
   SELECTION_LIMITS,
 } from '@rollcall/protocol'
 import * as tunnel from '../../packages/base/tunnel/src/socket-stream.ts'
-import * as candidates from '../../packages/calls/calls/src/tools/candidates.ts'
-import * as instructions from '../../packages/calls/calls/src/tools/instructions.ts'
 import * as callLog from '../../packages/calls/calls/src/log/call-log.ts'
 import * as logLine from '../../packages/calls/calls/src/log/line.ts'
-import * as overview from '../../packages/calls/calls/src/tools/overview.ts'
-import * as tunnels from '../../packages/calls/calls/src/tunnels/tunnels.ts'
 import * as toolNames from '../../packages/calls/calls/src/selections/tool-names.ts'
 import * as guards from '../../packages/calls/calls/src/sending/guards.ts'
+import * as candidates from '../../packages/calls/calls/src/tools/candidates.ts'
+import * as instructions from '../../packages/calls/calls/src/tools/instructions.ts'
+import * as overview from '../../packages/calls/calls/src/tools/overview.ts'
 import * as foundTools from '../../packages/calls/calls/src/tools/tools.ts'
+import * as tunnels from '../../packages/calls/calls/src/tunnels/tunnels.ts'
 import * as tasks from '../../packages/calls/serving/src/agents/tasks.ts'
 import * as operationNames from '../../packages/calls/serving/src/openapi/names.ts'
 import * as apiResult from '../../packages/calls/serving/src/openapi/result.ts'
@@ -27,7 +27,7 @@ import * as apiSchemas from '../../packages/calls/serving/src/openapi/schemas.ts
 import * as pool from '../../packages/calls/serving/src/sessions/pool.ts'
 import * as session from '../../packages/calls/serving/src/sessions/state.ts'
 import * as skills from '../../packages/calls/serving/src/skills/skill-reader.ts'
-import * as channel from '../../packages/calls/upstream/src/channels/channel.ts'
+import * as messageSize from '../../packages/calls/upstream/src/message-size.ts'
 import * as cookies from '../../packages/calls/upstream/src/http/cookies.ts'
 import * as request from '../../packages/calls/upstream/src/http/request.ts'
 import * as watcher from '../../packages/calls/watcher/src/loop/watcher.ts'
@@ -173,7 +173,7 @@ const WATCHERS: readonly Row[] = [
   ],
   ["headers of a server's response", size(request.HEADER_BYTES_MAX)],
   ['an MCP handshake, or an A2A card', size(bodies.BYTES_MAX), 'A larger one fails the check.'],
-  ["a server's list of tools", size(channel.MESSAGE_BYTES_MAX)],
+  ["a server's list of tools", size(messageSize.MESSAGE_BYTES_MAX)],
   [
     'registered tools of an instance',
     `${count(LIMITS.toolsMax)} in ${size(LIMITS.contentBytesMax)}`,

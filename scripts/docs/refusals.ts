@@ -1,6 +1,7 @@
 /** Generates docs/refusals.md. The types of the tables make a new reason without a row a compile error. */
-import type { LoggedRefusal } from '../../packages/calls/calls/src/log/recorder.ts'
+
 import type { ObstacleReason } from '../../packages/calls/calls/src/callability/obstacles.ts'
+import type { LoggedRefusal } from '../../packages/calls/calls/src/log/recorder.ts'
 import { table } from './table.ts'
 
 type Rows<Reason extends string> = Readonly<Record<Reason, readonly [meaning: string, remedy: string]>>

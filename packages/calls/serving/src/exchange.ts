@@ -1,7 +1,6 @@
 /** What the pipeline is given, and the steps in which the two kinds of sessions differ. */
 
 import type { CallEnvelope, CallFailure, Frame } from '@rollcall/protocol'
-import type { Seen } from './health/findings.ts'
 import type { Access } from './logins/access.ts'
 import type { Offer } from './offer/offered.ts'
 import type { CalledServer, Link } from './sessions/called-server.ts'
@@ -50,4 +49,18 @@ export interface Exchange {
   fingerprintIn(session: Session, link: Link, signal: AbortSignal): Promise<string | undefined>
   /** @throws Error, or `NotSent` if nothing has run. */
   send(session: Session, link: Link, ending: AbortController): Promise<Served>
+}
+
+/** What the path of a request has learned from the server. */
+export interface Seen {
+  /** Of the answer over HTTP. */
+  status?: number | undefined
+  /** Of its JSON-RPC error. */
+  code?: number | undefined
+  /** Why the server gave no answer. Absent if the watcher or the caller has ended the request. */
+  error?: unknown
+  /** The error came from the request itself, and not from the greeting or the listing before it. */
+  isSent?: boolean
+  /** The server is told who calls, and so may refuse only this caller. */
+  isPersonal?: boolean
 }

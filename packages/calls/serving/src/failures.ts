@@ -9,8 +9,7 @@ import {
   RESULT_TOO_LARGE,
   withRetry,
 } from '@rollcall/protocol'
-import { BrokenSource, Exited, NotSent, Refused, TooMuch } from '@rollcall/upstream'
-import type { CalledServer } from './sessions/called-server.ts'
+import { NotSent, Refused, TooMuch } from '@rollcall/upstream'
 
 /** The instance cannot take the call, and another one may. */
 export const offline = (message: string, details?: Failure['details']): NotRun =>
@@ -32,11 +31,8 @@ export const NOT_APPROVED: NotRun = withRetry(
 
 export const NO_SESSION: NotRun = notRun('session_ended', 'this session has ended, or is not yours; begin a new one')
 
-const RUNS_ALREADY =
-  'Another session has a process of it. If it can run only once, as with a lock or a port, its owner must set `shared`. A session of your own gives way within a minute after its editor has closed'
-
 /** The causes of checks and channels, such as "was ended by SIGKILL", are written to follow the name of a server. */
-const sentenceOf = (error: unknown): string =>
+export const sentenceOf = (error: unknown): string =>
   reasonOf(error).replace(
     /^(?:is|was|has|does|did|cannot|keeps|refuses|answered|sent|closed|wants|redirects|lists) /,
     'it $&',
@@ -57,29 +53,4 @@ export const failureOf = (error: unknown): CallFailure => {
   return mayHaveRun('call_interrupted', `the call may have run, but its server gave no result: ${sentenceOf(error)}`)
 }
 
-/** For a session that has failed before its first answer. @param hasOthers other sessions of the server are open. */
-export const failedStart = ({ local, target }: CalledServer, hasOthers: boolean, error: unknown): NotRun => {
-  const failure = unusable(error)
-  if (local === undefined || target.isShared === true) return failure
-  local.onFailedStart()
-  if (!(error instanceof Exited)) return failure
-  const message = `its server fails to start: ${sentenceOf(error)}, and its output is in the log of its watcher`
-  if (target.callable?.login === 'key')
-    return noLogin(
-      `${sentenceOf(error)} at its start, perhaps because your key is wrong or has expired. If it is right, its team can find the cause in the log of its watcher`,
-    )
-  return hasOthers && !(error instanceof BrokenSource)
-    ? offline(`${message}. ${RUNS_ALREADY}`, { runs_already: true })
-    : offline(message)
-}
-
 export const isHeldByOther = ({ details }: Failure): boolean => details?.runs_already === true
-
-/** The one refusal with which a caller learns that its session is gone. */
-export const lostSession = ({ local }: CalledServer, cause: string): NotRun => {
-  const next = 'The tool was not called; the next call starts a new session'
-  return notRun(
-    'session_ended',
-    `${local ? 'the process of ' : ''}your session ${cause}, so its state is lost. ${next}`,
-  )
-}

@@ -1,6 +1,14 @@
 /** Takes the secrets and the private address of an owner out of texts that others get. */
 import type { Failure, Frame } from '@rollcall/protocol'
-import { dialable, hiddenInUrl, hideSecrets, namedSecrets, programKeys, publishable } from '@rollcall/upstream'
+import {
+  dialable,
+  headerSecrets,
+  hiddenInUrl,
+  hideSecrets,
+  namedSecrets,
+  programKeys,
+  publishable,
+} from '@rollcall/upstream'
 import type { ServedTarget } from './types.ts'
 
 const knownKeys = new WeakMap<ServedTarget, readonly string[]>()
@@ -66,3 +74,13 @@ const withoutHost = (text: string, { origin, host, hostname }: URL): string =>
 const isLike = ({ hostname, port, pathname }: URL, host: string, path: string): boolean =>
   (host.toLowerCase().startsWith(hostname) && host.endsWith(port)) ||
   (pathname.length > 1 && path.includes(pathname.slice(0, 8)))
+
+/** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
+const SECRET_CHARS_MIN = 8
+
+/** An error may quote the request of the watcher, with the owner's login. */
+export const cleanText = (text: string, offer: ServedTarget): string =>
+  hideSecrets(
+    withoutOwnersSecrets(text, offer),
+    headerSecrets(offer.headers).filter(({ length }) => length >= SECRET_CHARS_MIN),
+  )

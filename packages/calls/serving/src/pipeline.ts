@@ -13,20 +13,12 @@ import { following, NotSent, Refused, Unreachable, untilAborted } from '@rollcal
 import { LruMap } from '@rollcall/utils'
 import { ConcurrencyLimit } from './concurrency-limit.ts'
 import type { Admitted, Exchange, Judged, Served } from './exchange.ts'
-import {
-  failedStart,
-  failureOf,
-  isHeldByOther,
-  lostSession,
-  NO_SESSION,
-  NOT_APPROVED,
-  offline,
-  unusable,
-} from './failures.ts'
-import { ClientExchange } from './own-address/client-exchange.ts'
+import { failureOf, isHeldByOther, NO_SESSION, NOT_APPROVED, offline, unusable } from './failures.ts'
 import { whyNotOffered } from './offer/offered.ts'
+import { ClientExchange } from './own-address/client-exchange.ts'
 import { published } from './owners-secrets.ts'
 import type { Link } from './sessions/called-server.ts'
+import { failedStart, lostSession } from './sessions/failures.ts'
 import type { SessionPool } from './sessions/pool.ts'
 import type { Session } from './sessions/session.ts'
 import { IDLE_MS, type SessionBasis } from './sessions/state.ts'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { mcpMessage } from '@rollcall/protocol'
-import { TooMuch } from '../src/channels/channel.ts'
 import { PipeChannel } from '../src/channels/pipe-channel.ts'
 import { ShortLines } from '../src/channels/short-lines.ts'
+import { TooMuch } from '../src/message-size.ts'
 
 const MAX = 2_000
 const LONG = `"result":{"id":2,"text":"${'x'.repeat(3 * MAX)}","more":{"a":1,"id":2}}`

@@ -16,3 +16,6 @@ export interface RunningWatcher {
   /** Says goodbye for the watcher. Its entries stay listed as unknown, and the next start takes them up again. */
   stop(): Promise<void>
 }
+
+/** Returns the text with which a thrown value is reported. */
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -2,11 +2,11 @@
 
 export { likelySecrets, logPrefixOf, withoutSecrets } from '@rollcall/upstream'
 export { adviceOnStart } from './loop/advice.ts'
-export { detectOAuth, detectRemote } from './sources/detect-remote.ts'
 export { detectedFields } from './probes/fields.ts'
 export { detectStdio } from './probes/stdio.ts'
 export type { Detection } from './probes/types.ts'
 export { basicLogin } from './sources/addresses.ts'
+export { detectOAuth, detectRemote } from './sources/detect-remote.ts'
 export { EXCESS, FILE_LIMITS, FILE_MIB_MAX, TextError } from './sources/file-limits.ts'
 export { parseFileService } from './sources/local-server.ts'
 export { parseService, ServiceError } from './sources/service.ts'

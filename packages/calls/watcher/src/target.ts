@@ -153,3 +153,10 @@ export const keyInPlace = (target: Target): string => `${target.place} ${keyOf(t
 /** Returns true if the check goes to the host and port that take the calls. */
 export const checksServer = ({ check, address = '' }: Target): boolean =>
   typeof check !== 'object' || URL.parse(check.url)?.host === URL.parse(address)?.host
+
+export const hasLogin = ({
+  headers,
+  forCallers,
+  isSecretUrl,
+}: Pick<Target, 'headers' | 'forCallers' | 'isSecretUrl'>): boolean =>
+  isSecretUrl === true || Object.keys({ ...headers, ...forCallers?.headers }).length > 0

@@ -14,8 +14,9 @@ import {
   type WrittenObject,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
+import type { ToolCall, ToolResult } from '../requests/request.ts'
 import { joined, resultAnswer, resultPieces } from '../requests/result-bytes.ts'
-import type { ToolCall, ToolResult, Tools } from '../tools/tools.ts'
+import type { Tools } from '../tools/tools.ts'
 import { leaving, lineAnswer } from './line-answer.ts'
 import { readerOf, TOOL_ID } from './tools.ts'
 

@@ -24,8 +24,8 @@ import {
   ok,
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
-import type { Connections } from '../sending/connections.ts'
 import { endsOf } from '../logins/ended.ts'
+import type { Connections } from '../sending/connections.ts'
 import { ID_CHARS_MAX } from '../services/tool-id.ts'
 import { texts } from './rules.ts'
 

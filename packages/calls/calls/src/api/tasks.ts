@@ -22,9 +22,10 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { argumentsOf } from '../calling/begun-tasks.ts'
+import type { ToolCall, ToolResult } from '../requests/request.ts'
 import { resultAnswer } from '../requests/result-bytes.ts'
 import { ID_CHARS_MAX } from '../services/tool-id.ts'
-import type { ToolCall, ToolResult, Tools } from '../tools/tools.ts'
+import type { Tools } from '../tools/tools.ts'
 import { ARGUMENTS, answerOf, toolCallOf, writtenArguments } from './call.ts'
 import { LINES, type Lines, leaving, lineAnswer } from './line-answer.ts'
 

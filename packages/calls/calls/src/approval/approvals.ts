@@ -31,8 +31,8 @@ import {
   setRule,
   type Tool,
 } from '@rollcall/protocol'
-import type { OfferedServices } from '../services/offered-services.ts'
 import type { Dispatcher } from '../sending/dispatch.ts'
+import type { OfferedServices } from '../services/offered-services.ts'
 import { deedsOfApproval } from './approval-deeds.ts'
 import { keptApprovals } from './kept.ts'
 import { askWatchers, NOTHING_REPORTED, type Reported, type ReportedSkill } from './reported.ts'

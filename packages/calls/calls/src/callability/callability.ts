@@ -32,12 +32,12 @@ import {
 import type { BlockedService, CallState, Obstacle } from '@rollcall/module'
 import { type EntityId, exposedPathOf, type Guard } from '@rollcall/protocol'
 import { LruMap } from '@rollcall/utils'
-import { guardDown, noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
+import { askerOf } from '../sending/guards.ts'
 import { offerOf, tunnelOf } from '../services/offer.ts'
 import type { OfferedService, OfferedServices } from '../services/offered-services.ts'
 import { usableTools } from '../services/refused-tools.ts'
 import type { Tunnels } from '../tunnels/tunnels.ts'
-import { askerOf } from '../sending/guards.ts'
+import { guardDown, noLogin, noTunnel, notRunning, reported } from './obstacles.ts'
 
 const CALLABLE: CallState = { callable: true }
 

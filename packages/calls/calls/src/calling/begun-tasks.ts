@@ -1,6 +1,6 @@
 /** What becomes of a task that its agent has named, if the call that began it ends without a result (R14). */
 import { type CallFailure, mayHaveRun, type TaskStep, toolRequest, type WrittenObject } from '@rollcall/protocol'
-import type { McpCall } from '../tools/tools.ts'
+import type { McpCall } from '../requests/request.ts'
 
 /** The arguments with which an agent's skill takes these steps. */
 export const argumentsOf = ({ kind, id = '' }: TaskStep): WrittenObject => {

@@ -18,18 +18,17 @@ import {
   parseHandle,
 } from '@rollcall/protocol'
 import { LruMap, ShortLivedMap } from '@rollcall/utils'
-import { cancellation, withTask } from './begun-tasks.ts'
 import type { CallsHost } from '../host.ts'
 import type { CallRecorder, Met, Recording } from '../log/recorder.ts'
 import { onToolsOf } from '../logins/stand-in.ts'
-import { ResourceLinks } from './resource-links.ts'
+import type { Caller, McpCall, NodeFrame } from '../requests/request.ts'
+import type { Dispatcher } from '../sending/dispatch.ts'
+import { CallSender } from '../sending/sender.ts'
 import { inOrderFor, instancesOf } from '../services/route-call.ts'
 import { onRulesOf } from '../services/rule-changes.ts'
-import type { Dispatcher } from '../sending/dispatch.ts'
-import type { NodeFrame } from '../sending/frames.ts'
-import { CallSender } from '../sending/sender.ts'
 import { skillOf } from '../services/tool-id.ts'
-import type { Caller, McpCall } from '../tools/tools.ts'
+import { cancellation, withTask } from './begun-tasks.ts'
+import { ResourceLinks } from './resource-links.ts'
 
 const { argumentsBytesMax, durationMsMax } = CALL_LIMITS
 /** Of what a message has beside its arguments. */

@@ -5,11 +5,11 @@
 import { type NodeId, parseServiceId, type ServiceId } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { Callability } from '../callability/callability.ts'
-import type { EnteredCalls } from './entered-calls.ts'
 import type { CallsHost } from '../host.ts'
 import type { CallLog } from '../log/call-log.ts'
-import { Filter, fromBytes, Page, toBytes } from '../log/line.ts'
+import { Filter, fromBytes, toBytes } from '../log/line.ts'
 import { KnownEnd, type LoggedEnds } from '../log/task-ends.ts'
+import type { EnteredCalls } from './entered-calls.ts'
 
 const Question = Type.Object({
   find: Type.Optional(Filter),
@@ -72,6 +72,3 @@ export const passesAtPeers = async ({ peers }: CallsHost, callable: ServiceId): 
     (answer) => 'value' in answer && fromBytes(Passes, answer.value) !== undefined,
   )
 }
-
-export const askPeerForLog = async ({ peers }: CallsHost, peer: NodeId, find: Filter): Promise<Page | undefined> =>
-  fromBytes(Page, await peers.request(peer, toBytes({ find }), LIMITS))

@@ -15,15 +15,14 @@ import {
   reworded,
   toolRequest,
 } from '@rollcall/protocol'
-import type { EnteredCalls } from './entered-calls.ts'
 import type { CallsHost } from '../host.ts'
 import { asksForLogin } from '../logins/links.ts'
+import type { Caller, OnFrame, ToolCall, ToolResult } from '../requests/request.ts'
+import { inOrderFor, instancesOf, withSince } from '../services/route-call.ts'
+import { lackOfTool, parseToolId, providersOf, toolsOf, withSkill } from '../services/tool-id.ts'
+import type { EnteredCalls } from './entered-calls.ts'
 import { linkAtPeers, tellHolder } from './peers.ts'
 import { linkKey } from './resource-links.ts'
-import { inOrderFor, instancesOf, withSince } from '../services/route-call.ts'
-import type { OnFrame } from '../sending/frames.ts'
-import { lackOfTool, parseToolId, providersOf, toolsOf, withSkill } from '../services/tool-id.ts'
-import type { Caller, ToolCall, ToolResult } from '../tools/tools.ts'
 
 const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
 

@@ -2,7 +2,6 @@
 import type { NodeId } from '@rollcall/protocol'
 import { type Static, Type } from '@sinclair/typebox'
 import type { CallsHost } from '../host.ts'
-import { askPeerForLog } from '../calling/peers.ts'
 import type { CallLog } from './call-log.ts'
 import {
   AGE_MS_MAX,
@@ -10,7 +9,7 @@ import {
   fromBytes,
   type Gap,
   type Line,
-  type Page,
+  Page,
   Position,
   START,
   type Summary,
@@ -148,3 +147,8 @@ const withEndsJoined = (lines: MergedLines['lines']): MergedLines['lines'][numbe
 
 const linesIn = (answers: readonly Answer[]): (Line & { readonly node: NamedNode })[] =>
   answers.flatMap(({ node, page }) => page.lines.map((line) => ({ ...line, node })))
+
+const PAGE_LIMITS = { timeoutMs: 12_000, maxResponseBytes: 1024 * 1024 }
+
+const askPeerForLog = async ({ peers }: CallsHost, peer: NodeId, find: Filter): Promise<Page | undefined> =>
+  fromBytes(Page, await peers.request(peer, toBytes({ find }), PAGE_LIMITS))

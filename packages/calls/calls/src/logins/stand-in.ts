@@ -17,8 +17,8 @@ import {
   responseTo,
   type Tool,
 } from '@rollcall/protocol'
+import type { NodeFrame } from '../requests/request.ts'
 import { instancesOf } from '../services/route-call.ts'
-import type { NodeFrame } from '../sending/frames.ts'
 import { toolsOf } from '../services/tool-id.ts'
 
 /** Whether the server has more than tools is not known before the login. */

@@ -4,8 +4,8 @@ import { Readable } from 'node:stream'
 import { HTTP_TUNING } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { type AnswerHead, isEventStream } from '@rollcall/protocol'
+import type { NodeFrame } from '../requests/request.ts'
 import { SLICE_BYTES, slicesOf } from '../requests/result-bytes.ts'
-import type { NodeFrame } from '../sending/frames.ts'
 
 /** 401, 403 and 407 would be about the caller's login at this node, and 502 and above about the node itself. */
 const passable = (code: number): number =>

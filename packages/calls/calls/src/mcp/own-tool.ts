@@ -3,8 +3,9 @@
 import type { Call } from '@rollcall/module'
 import type { JsonObject, McpMessage, Result, Tool } from '@rollcall/protocol'
 import type { z } from 'zod'
+import type { Caller, ToolResult } from '../requests/request.ts'
 import type { SelectedTools } from '../selections/selections.ts'
-import type { Caller, ToolResult, Tools } from '../tools/tools.ts'
+import type { Tools } from '../tools/tools.ts'
 
 /** Who has sent a request, and what. */
 export interface Asker extends Caller, Pick<Call, 'context' | 'request'> {

@@ -31,9 +31,9 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { leaving } from '../api/line-answer.ts'
+import type { Watches } from '../callability/watches.ts'
 import { type SelectedTools, selectionIn } from '../selections/selections.ts'
 import type { Tools } from '../tools/tools.ts'
-import type { Watches } from '../callability/watches.ts'
 import { streamListChanges } from './list-changes.ts'
 import { writeAnswer } from './write-answer.ts'
 

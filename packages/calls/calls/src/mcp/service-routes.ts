@@ -29,7 +29,7 @@ import {
 } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import type { EnteredCalls } from '../calling/entered-calls.ts'
-import type { McpCall } from '../tools/tools.ts'
+import type { McpCall } from '../requests/request.ts'
 import { ClientAnswer } from './client-answer.ts'
 import { JsonRpcError, JsonRpcMessage, MCP_ROUTE, modelOf } from './routes.ts'
 

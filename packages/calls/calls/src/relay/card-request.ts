@@ -2,8 +2,8 @@
 import type { RelayedAnswer } from '@rollcall/module'
 import type { EntityId, NodeId, Result } from '@rollcall/protocol'
 import { CARD_READER, HEADER } from '@rollcall/tunnel'
-import type { TunnelCalls } from '../tunnels/tunnel-calls.ts'
 import { sendOwn } from '../tunnels/own-request.ts'
+import type { TunnelCalls } from '../tunnels/tunnel-calls.ts'
 
 export interface CardRequest {
   readonly agent: EntityId

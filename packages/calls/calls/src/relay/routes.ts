@@ -5,7 +5,6 @@ import { ok, type RelayAddress } from '@rollcall/protocol'
 import { Type } from '@sinclair/typebox'
 import { NO_RELAY } from '../tunnels/handshake.ts'
 
-
 export const relayRoute = (address: RelayAddress | undefined): Route =>
   route({
     id: 'getRelay',
@@ -26,4 +25,3 @@ export const relayRoute = (address: RelayAddress | undefined): Route =>
     },
     handler: () => (address === undefined ? NO_RELAY : ok(address)),
   })
-

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream'
 import { jsonAnswer } from '@rollcall/http'
 import type { Call } from '@rollcall/module'
 import { itemsIn, type JsonObject, membersIn, objectText, type Result, textAt } from '@rollcall/protocol'
-import type { ToolResult } from '../tools/tools.ts'
+import type { ToolResult } from './request.ts'
 
 /** The parts of a text, which are not joined so that a large one need not be copied. */
 export type Pieces = readonly (string | Buffer)[]

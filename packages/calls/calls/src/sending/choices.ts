@@ -3,9 +3,9 @@ import { type Request, toolOrUse } from '@rollcall/access'
 import type { CatalogService, EntityView, Registry } from '@rollcall/core'
 import { calledTool, type Result, type Tool } from '@rollcall/protocol'
 import { asksForLogin } from '../logins/links.ts'
+import type { McpCall } from '../requests/request.ts'
 import { inOrderFor, instancesOf } from '../services/route-call.ts'
 import { type Provider, providersOf, toolsOf } from '../services/tool-id.ts'
-import type { McpCall } from '../tools/tools.ts'
 
 export interface Choice {
   readonly entity: EntityView

@@ -35,12 +35,12 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
-import type { OfferedServices } from '../services/offered-services.ts'
-import { byRankFor } from '../services/route-call.ts'
-import type { Dispatcher } from '../sending/dispatch.ts'
 import { callerFields, logoutMsOf } from '../logins/ended.ts'
 import { asksForLogin, loginLinkOf, redirectUriOf, watcherNameOf } from '../logins/links.ts'
 import { type Account, isPersonal, isReplacedAt, noteHolder } from '../logins/replaced.ts'
+import type { Dispatcher } from '../sending/dispatch.ts'
+import type { OfferedServices } from '../services/offered-services.ts'
+import { byRankFor } from '../services/route-call.ts'
 
 /** What one instance has said. */
 interface Seen {

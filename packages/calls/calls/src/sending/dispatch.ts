@@ -15,9 +15,9 @@ import {
 } from '@rollcall/protocol'
 import { REPLACED } from '../logins/replaced.ts'
 import { tunnelOf } from '../services/offer.ts'
+import { offline } from '../services/route-call.ts'
 import { NOT_CONNECTED } from '../tunnels/call.ts'
 import type { Tunnels, WatcherRequest } from '../tunnels/tunnels.ts'
-import { offline } from '../services/route-call.ts'
 import type { Choice } from './choices.ts'
 
 /** Time for a watcher that has just started, or lost its node, to open its tunnel. */

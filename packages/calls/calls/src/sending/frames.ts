@@ -9,7 +9,6 @@ import {
   type CallOutcome,
   callFailureIn,
   carriedAnswerHeaders,
-  type Frame,
   type JsonObject,
   objectAt,
   ok,
@@ -21,13 +20,9 @@ import {
   TASK_KEY,
   textsIn,
 } from '@rollcall/protocol'
+import type { Caller, NodeFrame, OnFrame } from '../requests/request.ts'
 import { SLICE_BYTES } from '../requests/result-bytes.ts'
-import type { Caller } from '../tools/tools.ts'
 import { ResultRoom } from './result-room.ts'
-
-export type NodeFrame = Frame<Buffer>
-/** Returns a promise while the caller does not read. */
-export type OnFrame = (frame: NodeFrame) => Promise<void> | undefined
 
 /** The watcher limits the characters of a message, each of which can take three bytes. */
 const PART_BYTES_MAX = 3 * CALL_LIMITS.resultBytesMax + 64 * 1024

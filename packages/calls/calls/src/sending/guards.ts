@@ -25,7 +25,7 @@ import {
 } from '@rollcall/protocol'
 import type { CallsHost } from '../host.ts'
 import { lastingSubjectOf } from '../logins/ended.ts'
-import type { McpCall } from '../tools/tools.ts'
+import type { McpCall } from '../requests/request.ts'
 
 export const ANSWER_MS = 5_000
 const REASON_CHARS_MAX = 500
@@ -65,14 +65,6 @@ export const guardsOf = (
 /** All nodes ask as one caller, so all questions reach one instance, which can then count them. */
 export const askerOf = ({ developerId }: CatalogService): Principal =>
   holder({ subject: 'node', scopes: ['call'], teams: developerId === undefined ? [] : [developerId] })
-
-export interface GuardVerdict {
-  /** `failed`: a guard was down, too slow, or gave no verdict. */
-  readonly verdict: 'allowed' | 'refused' | 'failed'
-  readonly durationMs: number
-  /** Of the guard that has refused or failed. */
-  readonly name?: string
-}
 
 type Send = (question: McpCall, service: CatalogService) => Promise<Attempt<CallOutcome>>
 

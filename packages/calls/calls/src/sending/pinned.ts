@@ -11,8 +11,8 @@ import {
   TASK_AWAY,
   taskStepOf,
 } from '@rollcall/protocol'
+import type { McpCall } from '../requests/request.ts'
 import { instancesOf } from '../services/route-call.ts'
-import type { McpCall } from '../tools/tools.ts'
 import { type Choice, choicesFor } from './choices.ts'
 import type { Dispatcher } from './dispatch.ts'
 

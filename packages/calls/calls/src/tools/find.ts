@@ -4,10 +4,10 @@ import { type EntityView, isRouted, type Principal, titleOf } from '@rollcall/co
 import type { EncoderAbsence, EncoderPort } from '@rollcall/module'
 import { fail, firstSentence, isReadOnly, ok, type Result, signatureOf } from '@rollcall/protocol'
 import type { Callability } from '../callability/callability.ts'
-import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
-import { findDown, findToolless } from './find-down.ts'
 import { inOrderFor } from '../services/route-call.ts'
 import { idOfTool, prefixOf, toolsOf } from '../services/tool-id.ts'
+import { CANDIDATES_MAX, type Candidate, candidatesOf } from './candidates.ts'
+import { findDown, findToolless } from './find-down.ts'
 import type { FoundTool, FoundTools, ToolQuery } from './tools.ts'
 
 const SUMMARY_CHARS_MAX = 100

@@ -3,11 +3,11 @@ import type { Viewer } from '@rollcall/access'
 import type { Registry } from '@rollcall/core'
 import { compareText, isForModels, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from '../callability/callability.ts'
-import { candidatesOf } from './candidates.ts'
-import { toolless } from './find-down.ts'
 import { offerOf } from '../services/offer.ts'
 import type { OfferedService } from '../services/offered-services.ts'
 import { prefixOf, toolsOf } from '../services/tool-id.ts'
+import { candidatesOf } from './candidates.ts'
+import { toolless } from './find-down.ts'
 import type { Overview } from './tools.ts'
 
 /** About 3,000 tokens of a model. */

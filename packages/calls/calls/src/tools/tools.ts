@@ -1,24 +1,9 @@
 import type { Viewer } from '@rollcall/access'
 import type { EntityView, Principal } from '@rollcall/core'
 import type { EncoderAbsence } from '@rollcall/module'
-import type {
-  Attempt,
-  CallEnvelope,
-  CallProgress,
-  ClientSession,
-  EntityId,
-  JsonObject,
-  Result,
-  ResultFacts,
-  Selection,
-  TaskStep,
-  Trace,
-  WindowSession,
-  WrittenObject,
-} from '@rollcall/protocol'
+import type { Attempt, EntityId, JsonObject, Result, Selection } from '@rollcall/protocol'
+import type { Caller, ToolCall, ToolResult } from '../requests/request.ts'
 import type { SelectedTools } from '../selections/selections.ts'
-import type { OnFrame } from '../sending/frames.ts'
-import type { GuardVerdict } from '../sending/guards.ts'
 
 /** Answers have the same members at the API and at `/mcp`. */
 export interface Tools {
@@ -85,54 +70,4 @@ export interface FoundTool {
   /** Why no call passes now, although the caller is allowed. */
   readonly reason?: string
   readonly read_only?: true
-}
-
-/** Who calls, and how. */
-export interface Caller extends Viewer {
-  readonly address: string
-  readonly requestId: string
-  readonly signal: AbortSignal
-  /** A large result takes memory until this has closed. */
-  readonly response?: { readonly closed: boolean; once(event: 'close', listener: () => void): unknown } | undefined
-  readonly trace: Trace | undefined
-  /** That of its line in the log. */
-  readonly callId?: string | undefined
-  readonly tag?: string | undefined
-  /** The id of its session at `/mcp`, which tells two windows with one token apart. */
-  readonly window?: string | undefined
-  /** It calls at `/mcp`. */
-  readonly isModel?: boolean
-  readonly onProgress?: ((progress: CallProgress) => void) | undefined
-}
-
-export interface ToolCall extends Caller {
-  /** `TEAM/SERVICE:TOOL` */
-  readonly id: string
-  readonly arguments: WrittenObject
-  /** Refuses a tool that is not marked as read-only. */
-  readonly onlyReads?: boolean
-  /** Present if a program holds a task. `id` may then be just that of an agent's service. */
-  readonly task?: TaskStep
-  /** Gets each event with a chunk, as one line of JSON. Returns a promise while the caller does not read. */
-  readonly onChunk?: (event: Buffer) => Promise<void> | undefined
-  readonly onTask?: McpCall['onTask']
-}
-
-/** The result of a tool, or the content of a resource. */
-export interface ToolResult extends ResultFacts {
-  /** A JSON object in one line, as the server wrote it. */
-  readonly body: Buffer
-}
-
-/** What every entrance makes of a request. The rest of its envelope depends on the instance. */
-export interface McpCall extends Caller, Pick<CallEnvelope, 'verb' | 'headers' | 'message'> {
-  readonly session: ClientSession | Omit<WindowSession, 'definition'>
-  readonly onFrame: OnFrame
-  /** Present if this is the question of the node to a guard: the subject of the caller whom it is about. */
-  readonly asksFor?: string
-  readonly onGuarded?: (verdict: GuardVerdict) => void
-  /** Gets the id of the task that the request has begun, or a newer id of the task that it follows. */
-  readonly onTask?: ((id: string) => void) | undefined
-  /** Gets the instance that has answered the request, or may have run it. */
-  readonly onServed?: (entity: EntityView) => void
 }

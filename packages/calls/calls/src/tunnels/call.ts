@@ -4,8 +4,8 @@ import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Clock } from '@rollcall/core'
 import { type CallFailure, type ErrorCode, mayHaveRun, notRun, withRetry } from '@rollcall/protocol'
 import { CARD_READER, failureIn, HEADER, pump, type RequestSender } from '@rollcall/tunnel'
-import type { Share } from './quota.ts'
 import type { CallsHost } from '../host.ts'
+import type { Share } from './quota.ts'
 
 /** The side from which a call came: a caller, another node, or this node. */
 export interface Downstream {

@@ -1,3 +1,4 @@
+import type { RelayAddress } from '@rollcall/protocol'
 import {
   base64Url,
   callTunnelId,
@@ -18,7 +19,6 @@ import {
 } from '@rollcall/protocol'
 import type { WebSocket } from 'ws'
 import type { CallsHost } from '../host.ts'
-import type { RelayAddress } from '@rollcall/protocol'
 
 const HELLO_MS = 10_000
 

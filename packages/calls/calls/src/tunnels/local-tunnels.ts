@@ -15,8 +15,8 @@ import {
   socketStream,
 } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
-import { handshake } from './handshake.ts'
 import type { TunnelsInit } from './handshake.ts'
+import { handshake } from './handshake.ts'
 
 /** An agent that moves has two tunnels for a moment, and one that lost its network leaves dead ones behind. */
 const PER_ENTITY_MAX = 4

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream'
 import type { RelayedAnswer } from '@rollcall/module'
 import { type Attempt, mayHaveRun, ok } from '@rollcall/protocol'
 import type { Downstream } from './call.ts'
-import type { TunnelCalls, Dispatch } from './tunnel-calls.ts'
+import type { Dispatch, TunnelCalls } from './tunnel-calls.ts'
 
 export interface OwnRequest extends Omit<Dispatch, 'downstream'> {
   readonly text?: string
@@ -11,7 +11,10 @@ export interface OwnRequest extends Omit<Dispatch, 'downstream'> {
 }
 
 /** Releases the shares at the end. */
-export const sendOwn = (calls: TunnelCalls, { text, signal, ...dispatch }: OwnRequest): Promise<Attempt<RelayedAnswer>> =>
+export const sendOwn = (
+  calls: TunnelCalls,
+  { text, signal, ...dispatch }: OwnRequest,
+): Promise<Attempt<RelayedAnswer>> =>
   new Promise((resolve) => {
     // The reader of a watcher's answer joins the chunks itself. A stream of bytes would join them too, at each read.
     const body = new PassThrough({ readableObjectMode: text !== undefined })

@@ -2,9 +2,9 @@
 import type { Duplex } from 'node:stream'
 import type { EntityId, NodeId } from '@rollcall/protocol'
 import { READ_AHEAD_BYTES, Sender } from '@rollcall/tunnel'
+import type { CallsHost } from '../host.ts'
 import type { Directory } from './directory.ts'
 import { parseTunnelLine, TUNNELS_PATH } from './peer-messages.ts'
-import type { CallsHost } from '../host.ts'
 
 /** Pause before a node without a relay is asked again. If it gets one, it opens a stream itself, which ends the pause. */
 const NO_RELAY_MS = 60_000

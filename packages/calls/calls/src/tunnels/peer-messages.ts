@@ -14,5 +14,3 @@ export const parseTunnelLine = (line: string): readonly [EntityId, number] | und
   const id = parseEntityId(text)
   return id !== undefined && Number.isSafeInteger(Number(time)) ? [id, Number(time)] : undefined
 }
-
-

@@ -5,9 +5,9 @@ import type { Duplex } from 'node:stream'
 import { type EntityId, type NodeId, notRun, parseEntityId } from '@rollcall/protocol'
 import { cut, endToEnd, HEADER, Receiver, refuse } from '@rollcall/tunnel'
 import type { Downstream } from './call.ts'
-import type { TunnelCalls } from './tunnel-calls.ts'
 import type { TunnelTimes } from './directory.ts'
 import { LOCATE_PATH, TUNNELS_PATH, tunnelLine } from './peer-messages.ts'
+import type { TunnelCalls } from './tunnel-calls.ts'
 
 /** More than the lines of all tunnels that a node may have. A peer that lags further starts again. */
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024
@@ -55,7 +55,12 @@ export class PeerServer {
     for (const receiver of this.#receivers.values()) receiver.destroy()
   }
 
-  #onRequest(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, peer: NodeId, onLocate: OnRequest | undefined): void {
+  #onRequest(
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    peer: NodeId,
+    onLocate: OnRequest | undefined,
+  ): void {
     const { self, calls, tunnels } = this.#init
     const agent = parseEntityId(String(headers[HEADER.agent]))
     const { ':method': method, ':path': path } = headers
@@ -72,7 +77,6 @@ export class PeerServer {
     } else refuse(stream, notRun('not_found', 'this node does not answer this request'))
   }
 }
-
 
 const downstreamOf = (stream: ServerHttp2Stream): Downstream => ({
   body: stream.endAfterHeaders ? undefined : stream,

@@ -1,8 +1,8 @@
 /** The sockets at which watchers and exposed agents open their tunnels. */
 import { type Call, type Route, route } from '@rollcall/module'
 import { type Failure, fail, type RelayAddress } from '@rollcall/protocol'
-import type { Tunnels } from './tunnels.ts'
 import { NO_RELAY } from './handshake.ts'
+import type { Tunnels } from './tunnels.ts'
 
 const SOCKET = {
   access: 'public',

@@ -2,9 +2,9 @@ import { rateLimited } from '@rollcall/http'
 import { type Attempt, beforeSending, type EntityId, mayHaveRun, type NodeId, notRun, ok } from '@rollcall/protocol'
 import type { RequestSender } from '@rollcall/tunnel'
 import { ShortLivedMap } from '@rollcall/utils'
-import { Quota } from './quota.ts'
-import { Call, type CallInit, type CallResult, NOT_CONNECTED } from './call.ts'
 import type { CallsHost } from '../host.ts'
+import { Call, type CallInit, type CallResult, NOT_CONNECTED } from './call.ts'
+import { Quota } from './quota.ts'
 
 const STOPPING = notRun('node_not_ready', 'the node is stopping; the request was not sent')
 

@@ -1,20 +1,20 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { Registry } from '@rollcall/core'
+import type { NodeId } from '@rollcall/protocol'
 import { type Attempt, beforeSending, type EntityId, type Failure, fail } from '@rollcall/protocol'
+import type { Sender } from '@rollcall/tunnel'
 import { HEADER, READ_AHEAD_BYTES } from '@rollcall/tunnel'
-import { Quota } from './quota.ts'
 import { NOT_CONNECTED } from './call.ts'
-import { TunnelCalls } from './tunnel-calls.ts'
+import { Directory } from './directory.ts'
+import type { TunnelsInit } from './handshake.ts'
+import { LocalTunnels } from './local-tunnels.ts'
 import { sendOwn } from './own-request.ts'
 import { PeerLinks } from './peer-links.ts'
-import { PeerServer } from './peer-server.ts'
-import { Directory } from './directory.ts'
-import { LocalTunnels } from './local-tunnels.ts'
-import type { TunnelsInit } from './handshake.ts'
-import type { NodeId } from '@rollcall/protocol'
-import type { Sender } from '@rollcall/tunnel'
 import type { OnRequest } from './peer-server.ts'
+import { PeerServer } from './peer-server.ts'
+import { Quota } from './quota.ts'
+import { TunnelCalls } from './tunnel-calls.ts'
 
 const SWEEP_MS = 250
 /** Time in which a node that stops still takes calls, while its agents move. */
@@ -84,10 +84,10 @@ export class Tunnels {
       void this.#links.open(peer)
     })
     this.#unsubscribe = this.#registry.events.subscribe({
-        listener: ({ type, entityId }) => {
-          if (type === 'deregistered' && entityId !== undefined) this.#local.terminate(entityId)
-        },
-      })
+      listener: ({ type, entityId }) => {
+        if (type === 'deregistered' && entityId !== undefined) this.#local.terminate(entityId)
+      },
+    })
     this.#sweep()
   }
 

@@ -1,12 +1,12 @@
 /** The real calls of a node, above a registry that only holds the instances and the rules. The simulator tests the real one. */
 import { mayHaveRun, ok, ruleOf } from '@rollcall/protocol'
 import { EnteredCalls } from '../../src/calling/entered-calls.ts'
-import { Connections } from '../../src/sending/connections.ts'
-import { tunnelOf } from '../../src/services/offer.ts'
 import { answerPeer } from '../../src/calling/peers.ts'
-import { NOT_CONNECTED } from '../../src/tunnels/call.ts'
-import { Dispatcher } from '../../src/sending/dispatch.ts'
 import { ToolCalls } from '../../src/calling/tool-calls.ts'
+import { Connections } from '../../src/sending/connections.ts'
+import { Dispatcher } from '../../src/sending/dispatch.ts'
+import { tunnelOf } from '../../src/services/offer.ts'
+import { NOT_CONNECTED } from '../../src/tunnels/call.ts'
 import { TEAM } from './watcher.ts'
 
 export const serviceOf = (name) => ({ id: name, name, developerId: TEAM, developerHandle: TEAM })

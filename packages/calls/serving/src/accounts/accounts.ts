@@ -1,16 +1,17 @@
 /** Joins the calls of one entry with the accounts of its callers: who may go on, and whose sessions end when an account changes. */
 import type { Clock } from '@rollcall/client'
 import { type DeveloperId, fail, type JsonObject, type LoginRequest, type Result } from '@rollcall/protocol'
-import type { CalledServer } from '../sessions/called-server.ts'
-import { allReleased, atMost, type SessionPool } from '../sessions/pool.ts'
-import type { Session } from '../sessions/session.ts'
-import type { SessionEvent } from '../sessions/state.ts'
+import { atMost } from '../at-most.ts'
 import { Access, dependsOnCaller } from '../logins/access.ts'
 import { type Caller, WATCHER } from '../logins/caller-values.ts'
-import { Connecting } from './connecting.ts'
 import type { Saved } from '../logins/credential.ts'
 import type { ServerLogins } from '../logins/server-logins.ts'
 import type { LoginStore } from '../logins/store.ts'
+import type { CalledServer } from '../sessions/called-server.ts'
+import { allReleased, type SessionPool } from '../sessions/pool.ts'
+import type { Session } from '../sessions/session.ts'
+import type { SessionEvent } from '../sessions/state.ts'
+import { Connecting } from './connecting.ts'
 
 export interface AccountsInit {
   readonly instance: string

@@ -13,14 +13,14 @@ import {
 } from '@rollcall/protocol'
 import { hideSecrets } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
-import type { CalledServer } from '../sessions/called-server.ts'
 import { hasCallerSecret } from '../logins/caller-values.ts'
 import type { Saved } from '../logins/credential.ts'
-import { isKeyRefused } from './key-trial.ts'
 import type { Begun, Client, Provider } from '../logins/oauth.ts'
-import { keyIn } from './pasted-key.ts'
 import type { ServerLogins } from '../logins/server-logins.ts'
 import type { LoginStore } from '../logins/store.ts'
+import type { CalledServer } from '../sessions/called-server.ts'
+import { isKeyRefused } from './key-trial.ts'
+import { keyIn } from './pasted-key.ts'
 
 export interface ConnectingInit {
   readonly instance: string

@@ -1,11 +1,11 @@
 /** Tries a key that a person has entered, before it is saved. No tool runs, and no agent gets a task. */
 import { Refused, untilAborted } from '@rollcall/upstream'
-import type { CalledServer } from '../sessions/called-server.ts'
-import { tryServer } from '../sessions/try-server.ts'
 import { Access } from '../logins/access.ts'
 import type { Caller } from '../logins/caller-values.ts'
 import { Credential, type Saved } from '../logins/credential.ts'
 import type { ServerLogins } from '../logins/server-logins.ts'
+import type { CalledServer } from '../sessions/called-server.ts'
+import { tryServer } from '../sessions/try-server.ts'
 
 /** An edge node waits 15 s for the whole answer. */
 const LIMIT_MS = 10_000

@@ -1,6 +1,7 @@
 /** People copy a key together with what surrounds it in the manual of its server. */
-import type { ForCallers } from '../types.ts'
+
 import { hasCallerSecret } from '../logins/caller-values.ts'
+import type { ForCallers } from '../types.ts'
 
 const unquoted = (text: string): string => /^["'`“‘]([^"'`]+)["'`”’],?$/.exec(text.trim())?.[1]?.trim() ?? text.trim()
 

@@ -21,7 +21,7 @@ import {
   reach,
   wholeBytes,
 } from '@rollcall/upstream'
-import { cleanText } from '../offer/offered.ts'
+import { cleanText } from '../owners-secrets.ts'
 import type { Api, ApiRequest, ServedTarget } from '../types.ts'
 import { type About, type Answer, completionOf, ToolChannel } from './tool-channel.ts'
 

@@ -19,8 +19,9 @@ import {
   withRetry,
 } from '@rollcall/protocol'
 import { FailureStreaks, LruMap } from '@rollcall/utils'
+import type { Seen } from '../exchange.ts'
 import { breaksSchema } from '../tool-calls/tool-exchange.ts'
-import { FAILED_TASK, findingOf, NO_ANSWER, type Seen } from './findings.ts'
+import { FAILED_TASK, findingOf, NO_ANSWER } from './findings.ts'
 
 const PASSED_ON: NotRun = withRetry('healthier_then_same', notRun('agent_offline', 'its calls fail'))
 const CALLERS_MAX = 10_000

@@ -4,22 +4,9 @@ import { BROKEN_ANSWER, type CallFault, type CallFinding, faultOfStatus, NO_CONN
 import { type CallFailure, type CallOutcome, RPC_CODE } from '@rollcall/protocol'
 import { Exited, LoginRefused, NotSent, Refused, TooMuch, Unreachable } from '@rollcall/upstream'
 import { AgentError } from '../agents/answers.ts'
-import { isHeldByOther } from '../failures.ts'
 import { WITHDRAWN } from '../channels/tool-channel.ts'
-
-/** What the path of a request has learned from the server. */
-export interface Seen {
-  /** Of the answer over HTTP. */
-  status?: number | undefined
-  /** Of its JSON-RPC error. */
-  code?: number | undefined
-  /** Why the server gave no answer. Absent if the watcher or the caller has ended the request. */
-  error?: unknown
-  /** The error came from the request itself, and not from the greeting or the listing before it. */
-  isSent?: boolean
-  /** The server is told who calls, and so may refuse only this caller. */
-  isPersonal?: boolean
-}
+import type { Seen } from '../exchange.ts'
+import { isHeldByOther } from '../failures.ts'
 
 export const REFUSES_LOGIN = 'its server refuses the login of its watcher'
 export const NO_ANSWER: CallFault = { is: 'failure', cause: 'its server does not answer calls' }

@@ -23,16 +23,13 @@ import {
   withStrings,
   withTextAt,
 } from '@rollcall/protocol'
-import { headerSecrets, hideSecrets } from '@rollcall/upstream'
-import type { OwnDefinitions } from './own-definitions.ts'
-import { withoutOwnersSecrets } from '../owners-secrets.ts'
+import { hideSecrets } from '@rollcall/upstream'
+import { cleanText } from '../owners-secrets.ts'
 import type { SkillReader } from '../skills/skill-reader.ts'
 import type { ServedTarget } from '../types.ts'
 import { approvedResult } from './approved.ts'
+import type { OwnDefinitions } from './own-definitions.ts'
 import { permittedResult } from './permitted.ts'
-
-/** Shorter values of headers, such as `1` or `true`, would hide ordinary words. */
-const SECRET_CHARS_MIN = 8
 
 export type OfferedTarget = ServedTarget & { readonly callable: Callable }
 
@@ -155,10 +152,3 @@ const changed = (message: McpMessage, member: string, change: (text: string) => 
   const after = change(before)
   return after === before ? message : changedMessage(message, [member], after)
 }
-
-/** An error may quote the request of the watcher, with the owner's login. */
-export const cleanText = (text: string, offer: ServedTarget): string =>
-  hideSecrets(
-    withoutOwnersSecrets(text, offer),
-    headerSecrets(offer.headers).filter(({ length }) => length >= SECRET_CHARS_MIN),
-  )

@@ -20,14 +20,14 @@ import {
 } from '@rollcall/protocol'
 import { cancellationOf, IGNORE, LOST_ANSWER, NotSent } from '@rollcall/upstream'
 import type { Admitted, Exchange, Served } from '../exchange.ts'
+import { toServer } from '../offer/offered.ts'
+import { fingerprintOf } from '../offer/permitted.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
 import { begunBy, openTaskIn } from '../tasks/task-ends.ts'
 import { SessionTools } from '../tool-calls/session-tools.ts'
 import { clientTaskIn } from './client-task.ts'
 import { isOlderThan, serveGuest } from './guest.ts'
-import { toServer } from '../offer/offered.ts'
-import { fingerprintOf } from '../offer/permitted.ts'
 import { Reply } from './reply.ts'
 
 const CANCELED = new Error('the client has canceled')

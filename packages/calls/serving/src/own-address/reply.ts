@@ -17,7 +17,8 @@ import type { HeaderMap, Part, Receiver } from '@rollcall/upstream'
 import { eventPieces, fieldOf } from '@rollcall/upstream'
 import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import type { Incoming } from '../exchange.ts'
-import { cleanText, type Offer, toClient } from '../offer/offered.ts'
+import { type Offer, toClient } from '../offer/offered.ts'
+import { cleanText } from '../owners-secrets.ts'
 
 const AS_JSON = { 'content-type': 'application/json' }
 const AS_STREAM = { 'content-type': 'text/event-stream' }

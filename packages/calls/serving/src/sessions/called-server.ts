@@ -23,10 +23,10 @@ import {
 } from '@rollcall/upstream'
 import { AgentChannel } from '../agents/agent-channel.ts'
 import type { CalledAgent } from '../agents/called-agent.ts'
+import { ApiChannel } from '../channels/api-channel.ts'
 import type { Access } from '../logins/access.ts'
 import type { Credential } from '../logins/credential.ts'
 import type { Api, ServedTarget } from '../types.ts'
-import { ApiChannel } from '../channels/api-channel.ts'
 import type { LocalServer } from './local-server.ts'
 
 /** What one caller holds at the server. */

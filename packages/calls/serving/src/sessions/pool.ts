@@ -113,9 +113,3 @@ export class SessionPool {
 
 export const allReleased = (sessions: readonly Session[]): Promise<unknown> =>
   Promise.all(sessions.map(({ released }) => released))
-
-/** Resolves with undefined if the work takes longer. */
-export const atMost = <T>(clock: Clock, limitMs: number, work: Promise<T>): Promise<T | undefined> =>
-  new Promise((resolve, reject) => {
-    void work.then(resolve, reject).then(clock.schedule(limitMs, () => resolve(undefined)))
-  })

@@ -14,11 +14,11 @@ import {
 } from '@rollcall/protocol'
 import { hideSecrets, type McpClient, withoutSecrets } from '@rollcall/upstream'
 import { LruMap } from '@rollcall/utils'
+import { atMost } from '../at-most.ts'
 import { dependsOnCaller, WatcherAccess } from '../logins/access.ts'
 import { WATCHER } from '../logins/caller-values.ts'
 import type { ServerLogins } from '../logins/server-logins.ts'
 import type { CalledServer } from '../sessions/called-server.ts'
-import { atMost } from '../sessions/pool.ts'
 import { bytesIn, digestOf } from './contents.ts'
 import { KnownSkills, SKILL_CHARS_MAX } from './known-skills.ts'
 

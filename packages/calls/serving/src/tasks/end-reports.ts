@@ -2,7 +2,7 @@
 import { type Clock, reasonOf } from '@rollcall/client'
 import { TASK_ENDS_MAX, type TaskEnd } from '@rollcall/protocol'
 import { doubledMs } from '@rollcall/utils'
-import { atMost } from '../sessions/pool.ts'
+import { atMost } from '../at-most.ts'
 
 export interface Reporter {
   /** Resolves when any node has them. */

@@ -28,10 +28,10 @@ import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import type { Admitted, Exchange, Served } from '../exchange.ts'
 import type { Link } from '../sessions/called-server.ts'
 import type { Session } from '../sessions/session.ts'
-import { agentStep } from './agent-step.ts'
 import { openTaskIn } from '../tasks/task-ends.ts'
-import { NO_TASK, ToolTask } from './tool-task.ts'
+import { agentStep } from './agent-step.ts'
 import { type SessionTool, SessionTools } from './session-tools.ts'
+import { NO_TASK, ToolTask } from './tool-task.ts'
 
 const ASKS_FOR_INPUT: readonly unknown[] = [RPC_CODE.missingCapability, RPC_CODE.urlElicitation]
 /** Libraries refuse to send a question to a client that has not offered to answer, so that only their error tells of it. */

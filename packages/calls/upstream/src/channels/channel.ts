@@ -3,7 +3,7 @@
  * it: each request has an answer of its own, and one further request can listen for the rest.
  */
 import { EndpointFault } from '@rollcall/client'
-import { CALL_LIMITS, type CallFailure, type McpMessage } from '@rollcall/protocol'
+import type { CallFailure, McpMessage } from '@rollcall/protocol'
 import type { HeaderMap } from '../types.ts'
 
 export interface Outgoing {
@@ -57,8 +57,6 @@ export class Exited extends EndpointFault {}
 /** Its last output shows an error in its source or its installation, so neither a lock nor a caller's key is to blame. */
 export class BrokenSource extends Exited {}
 
-export class TooMuch extends EndpointFault {}
-
 /** The channel itself knows what to tell the caller. */
 export class Refused extends Error {
   readonly failure: CallFailure
@@ -68,10 +66,6 @@ export class Refused extends Error {
     this.failure = failure
   }
 }
-
-export const MESSAGE_BYTES_MAX = CALL_LIMITS.resultBytesMax
-
-export const tooMuch = (bytesMax = MESSAGE_BYTES_MAX): Error => new TooMuch(`sent more than ${bytesMax / 2 ** 20} MiB`)
 
 export const LOST_ANSWER = 'its answer ended without a result'
 

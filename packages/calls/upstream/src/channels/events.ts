@@ -1,6 +1,7 @@
 /** Reads and writes server-sent events. Unlike `eventsource-parser`, it keeps all lines of an event as written, to pass them on. */
 import { Lines, parseMcpMessage } from '@rollcall/protocol'
-import { MESSAGE_BYTES_MAX, type Part, tooMuch } from './channel.ts'
+import { MESSAGE_BYTES_MAX, tooMuch } from '../message-size.ts'
+import type { Part } from './channel.ts'
 
 /** @throws TooMuch */
 export async function* eventsIn(

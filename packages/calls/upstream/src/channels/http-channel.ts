@@ -6,10 +6,10 @@ import type { How } from '../http/fetcher.ts'
 import { type PlainRequest, type PlainResponse, wholeText } from '../http/plain-fetch.ts'
 import { networkReason } from '../http/request.ts'
 import { UnknownSession } from '../http/unknown-session.ts'
+import { MESSAGE_BYTES_MAX } from '../message-size.ts'
 import {
   type Channel,
   following,
-  MESSAGE_BYTES_MAX,
   NotSent,
   type Outgoing,
   type Part,

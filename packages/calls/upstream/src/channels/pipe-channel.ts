@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { EndpointFault, reasonOf } from '@rollcall/client'
 import { isRequest, type Json, MCP_META, type McpMessage, objectAt, textAt } from '@rollcall/protocol'
+import { tooMuch } from '../message-size.ts'
 import type { HeaderMap } from '../types.ts'
 import {
   acceptsStream,
@@ -10,7 +11,6 @@ import {
   NotSent,
   type Outgoing,
   type Receiver,
-  tooMuch,
   untilAborted,
 } from './channel.ts'
 import { isTooLong } from './short-lines.ts'

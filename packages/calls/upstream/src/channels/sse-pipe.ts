@@ -1,6 +1,7 @@
 /** The transport of revision 2024-11-05: one stream has all that the server says, and names the URL for what it is told. */
 import { EndpointFault } from '@rollcall/client'
-import { MESSAGE_BYTES_MAX, NotSent } from './channel.ts'
+import { MESSAGE_BYTES_MAX } from '../message-size.ts'
+import { NotSent } from './channel.ts'
 import { eventsIn, fieldOf } from './events.ts'
 import { type HttpEndpoint, sendOnce } from './http-channel.ts'
 import type { Pipe, PipeListener } from './pipe-channel.ts'

@@ -10,7 +10,7 @@ import {
   objectAt,
   type Tool,
 } from '@rollcall/protocol'
-import { MESSAGE_BYTES_MAX, tooMuch } from '../channels/channel.ts'
+import { MESSAGE_BYTES_MAX, tooMuch } from '../message-size.ts'
 import type { McpClient } from './mcp-client.ts'
 import { fittingTools, pick, textIn } from './tools.ts'
 

@@ -10,7 +10,7 @@ import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'n
 import { join } from 'node:path'
 import { pause, systemClock } from '@rollcall/client'
 import { foldText, parseJsonObject, textsIn } from '@rollcall/protocol'
-import { messageOf } from '../loop/shared.ts'
+import { messageOf } from '../event.ts'
 
 export interface NameRequest {
   readonly keyPath: string

@@ -2,13 +2,7 @@
 import { type EnvironmentOptions, withheldNames } from '@rollcall/upstream'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
 import type { Target } from '../target.ts'
-
-export const hasLogin = ({
-  headers,
-  forCallers,
-  isSecretUrl,
-}: Pick<Target, 'headers' | 'forCallers' | 'isSecretUrl'>): boolean =>
-  isSecretUrl === true || Object.keys({ ...headers, ...forCallers?.headers }).length > 0
+import { hasLogin } from '../target.ts'
 
 /** Returns what a record lacks although its endpoint is alive. It is published. */
 export const gapOf = ({ problem, hasPrivateTools }: Detection, { optionNames }: Target): string | undefined =>

@@ -14,8 +14,8 @@ import {
   type WatcherProof,
   watcherProofJson,
 } from '@rollcall/protocol'
-import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
 import { withOwners } from '../probes/description.ts'
+import { keyOf, type Target, WATCH_LABEL } from '../target.ts'
 import { machineOf } from './machine.ts'
 import type { RecordRules } from './record-writer.ts'
 import type { Registry } from './registry.ts'

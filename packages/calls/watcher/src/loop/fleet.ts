@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { RollcallError, type Token } from '@rollcall/client'
 import { entityIdOf } from '@rollcall/protocol'
+import { messageOf } from '../event.ts'
 import { withAllowedOffer } from '../offers/offer.ts'
 import { keyOf, type Target } from '../target.ts'
 import { Entry } from './entry.ts'
@@ -9,7 +10,7 @@ import type { FleetKeys, Listed } from './fleet-keys.ts'
 import { isScoped, LocalNames } from './local-names.ts'
 import { OwnRecord } from './own-record.ts'
 import type { RecordRules } from './record-writer.ts'
-import { messageOf, type Shared } from './shared.ts'
+import type { Shared } from './shared.ts'
 import { type TeamAccess, withDistinctServices, withOwnKeys } from './teams.ts'
 
 /** A node that was cut off may bring entries that an earlier sweep did not see. */

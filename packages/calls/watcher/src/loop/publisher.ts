@@ -8,12 +8,13 @@ import {
   type Verdict,
   WATCHER_CATEGORY,
 } from '@rollcall/protocol'
-import type { Self, Target } from '../target.ts'
+import { messageOf } from '../event.ts'
 import type { Described } from '../probes/description.ts'
+import type { Self, Target } from '../target.ts'
 import { type RecordRules, RecordWriter, type Written } from './record-writer.ts'
 import type { Registration } from './registry.ts'
 import type { Member } from './sessions.ts'
-import { messageOf, type Shared } from './shared.ts'
+import type { Shared } from './shared.ts'
 
 /** What is to be published, as of now. */
 export interface Publication {

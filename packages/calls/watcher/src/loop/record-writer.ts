@@ -9,12 +9,12 @@ import {
 } from '@rollcall/client'
 import { cutText, type Json, type Signer } from '@rollcall/protocol'
 import { instructionsOfAgent, toolsOfAgent } from '@rollcall/serving'
+import { messageOf } from '../event.ts'
 import { offeredFields } from '../offers/offer.ts'
-import type { Target } from '../target.ts'
 import type { Described } from '../probes/description.ts'
+import type { Target } from '../target.ts'
 import { PublishedKey } from './published-key.ts'
 import type { Registration, Registry } from './registry.ts'
-import { messageOf } from './shared.ts'
 import { withTokenMark } from './token-mark.ts'
 
 /** The part in which the entries of a fleet and entities that report on themselves differ. */

@@ -42,5 +42,3 @@ export interface Shared {
   readonly onAbandoned: () => void
   readonly emit: (event: WatcherEvent) => void
 }
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

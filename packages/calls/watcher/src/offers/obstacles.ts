@@ -1,8 +1,8 @@
 /** Notices that no call would pass to a server that counts as healthy. The record tells the nodes (R13). */
 import type { CallObstacle, Verdict } from '@rollcall/protocol'
 import { type Agent, missingExtension, REFUSES_LOGIN, type ServerLogins } from '@rollcall/serving'
-import { hasLogin } from '../loop/advice.ts'
 import { type CheckResult, type Detection, isAlive } from '../probes/types.ts'
+import { hasLogin } from '../target.ts'
 
 /** One reading can fail during a restart of the server. */
 const FAILURES_MAX = 2

@@ -6,11 +6,11 @@ import { asksForLogin, reasonOf } from '@rollcall/client'
 import { readInputFile } from '@rollcall/identity/node'
 import type { Api } from '@rollcall/serving/types'
 import { dialable, fittingTools, type Identity, publishable, wholeBytes } from '@rollcall/upstream'
-import { EXCESS, FILE_LIMITS, FILE_MIB_MAX } from '../sources/file-limits.ts'
-import type { OpenApi } from '../target.ts'
 import { checkHttp } from '../probes/check.ts'
 import { ANSWERS, failed, type ProbeRequest, probe, resultOfStatus, shown } from '../probes/requests.ts'
 import { type CheckResult, type Detection, isAlive, type Probe, type ProbeOptions } from '../probes/types.ts'
+import { EXCESS, FILE_LIMITS, FILE_MIB_MAX } from '../sources/file-limits.ts'
+import type { OpenApi } from '../target.ts'
 
 export interface ApiProbeOptions extends Omit<ProbeOptions, 'signal'> {
   /** The owner has chosen how the API is checked. */

@@ -1,8 +1,8 @@
 import type { JsonObject } from '@rollcall/protocol'
 import type { Environment } from '../input.ts'
-import { parseService, ServiceError } from '../sources/service.ts'
 import type { Detection } from '../probes/types.ts'
 import { UrlProbe } from '../probes/url-probe.ts'
+import { parseService, ServiceError } from '../sources/service.ts'
 
 /** Reads the MCP server of an entry in a file once, with all the tools that its login sees. */
 export const detectRemote = async (entry: JsonObject, environment: Environment): Promise<Detection> => {

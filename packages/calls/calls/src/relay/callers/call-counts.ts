@@ -1,6 +1,6 @@
 import { ANONYMOUS, type Principal } from '@rollcall/core'
-import type { RelayInit } from '../init.ts'
 import type { CallResult } from '../../tunnels/call.ts'
+import type { RelayInit } from '../init.ts'
 
 /** Pairs of team and agent with series of their own. Users choose both, so their number has no other bound. */
 const PAIRS_MAX = 1_000

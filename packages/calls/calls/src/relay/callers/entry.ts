@@ -15,15 +15,15 @@ import {
   reworded,
 } from '@rollcall/protocol'
 import { HEADER } from '@rollcall/tunnel'
-import type { RelayInit } from '../init.ts'
-import type { Quota } from '../../tunnels/quota.ts'
 import { onRulesOf } from '../../services/rule-changes.ts'
 import type { CallResult } from '../../tunnels/call.ts'
 import { type Call, type Downstream, NOT_CONNECTED } from '../../tunnels/call.ts'
-import { CallCounts } from './call-counts.ts'
+import type { Quota } from '../../tunnels/quota.ts'
 import type { TunnelCalls } from '../../tunnels/tunnel-calls.ts'
+import type { RelayInit } from '../init.ts'
 import type { Destination } from '../routing/locator.ts'
 import { type Locate, type Question, withLastHeartbeat } from '../routing/locator.ts'
+import { CallCounts } from './call-counts.ts'
 import { credentialsOf } from './credentials.ts'
 import type { Exchange } from './exchange.ts'
 import { type Passage, pinnedIn, requestHeaders, responseHeaders } from './headers.ts'
@@ -59,7 +59,10 @@ export class Entry {
   readonly #callers: Quota
   readonly #counts: CallCounts
 
-  constructor(init: EntryInit, parts: { readonly calls: TunnelCalls; readonly locate: Locate; readonly callers: Quota }) {
+  constructor(
+    init: EntryInit,
+    parts: { readonly calls: TunnelCalls; readonly locate: Locate; readonly callers: Quota },
+  ) {
     this.#init = init
     this.#calls = parts.calls
     this.#locate = parts.locate

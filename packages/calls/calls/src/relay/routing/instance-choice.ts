@@ -7,8 +7,8 @@ import { declaredProtocols, foldText } from '@rollcall/protocol'
 import { FailureStreaks } from '@rollcall/utils'
 import { partyOf } from '../../health/party.ts'
 import { Trials } from '../../health/trials.ts'
-import type { RelayInit } from '../init.ts'
 import { hashFor } from '../../services/route-call.ts'
+import type { RelayInit } from '../init.ts'
 
 /** Outcomes as the log of calls has them. `tool_error` stands for a status of 500 or more. */
 const FAILURES: ReadonlySet<string> = new Set(['tool_error', 'call_interrupted', 'agent_offline'])

@@ -14,9 +14,9 @@ import {
   type Result,
 } from '@rollcall/protocol'
 import { partyOf } from '../../health/party.ts'
-import type { RelayInit } from '../init.ts'
-import type { Target } from '../callers/target.ts'
 import type { Directory } from '../../tunnels/directory.ts'
+import type { Target } from '../callers/target.ts'
+import type { RelayInit } from '../init.ts'
 import type { InstanceChoice } from './instance-choice.ts'
 
 export interface Question {

@@ -1,14 +1,14 @@
 /** An edge node holds few entities, so a full node chooses the destination. The bytes of the call do not pass that node. */
 
+import type { ServerHttp2Stream } from 'node:http2'
+import { text } from 'node:stream/consumers'
 import type { Clock } from '@rollcall/core'
 import { fail, type NodeId } from '@rollcall/protocol'
 import type { Sender } from '@rollcall/tunnel'
-import type { Locate, Located, Question } from '../routing/locator.ts'
-import { LOCATE_PATH } from '../../tunnels/peer-messages.ts'
-import type { ServerHttp2Stream } from 'node:http2'
-import { text } from 'node:stream/consumers'
 import { canRespond, cut } from '@rollcall/tunnel'
+import { LOCATE_PATH } from '../../tunnels/peer-messages.ts'
 import type { OnRequest } from '../../tunnels/peer-server.ts'
+import type { Locate, Located, Question } from '../routing/locator.ts'
 
 /**
  * Question and answer are JSON in this header. If the full node has logged the call, it answers 200 instead of 204, and the body of the
@@ -52,7 +52,6 @@ const ask = (sender: Sender, question: Question, clock: Clock): Promise<Located 
       resolve(undefined)
     })
   })
-
 
 const toHeader = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64')
 

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import type { RequestOptions } from 'node:https'
 import { join } from 'node:path'
 import { readTextFile } from '@rollcall/identity/node'
+import { messageOf } from '../../event.ts'
 import { type Environment, UsageError } from '../../input.ts'
 import { type Context, configFolder, currentContext } from './context.ts'
 
@@ -111,5 +112,3 @@ const certificatesIn = (folder: string): Partial<Record<keyof typeof FILES, stri
     throw new UsageError(`cannot read the certificates for Docker: ${messageOf(error)}`)
   }
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,7 +1,7 @@
 /** Follows the Services of a cluster that have annotations of ours. */
 import { pause, systemClock } from '@rollcall/client'
+import { messageOf } from '../../event.ts'
 import type { Environment } from '../../input.ts'
-import { messageOf } from '../../loop/shared.ts'
 import { keyInPlace, type Source, type SourceListener, type Target } from '../../target.ts'
 import type { KubernetesApi } from './api.ts'
 import { Mirror } from './mirror.ts'
