@@ -94,7 +94,8 @@ test('a search by fqan finds a name that contains a slash, and no implied servic
   assert.deepEqual(await found('shop/till'), [])
 })
 
-const contextAt = (url) => ({ client: () => new RollcallClient({ registries: [url] }), progress: (_, work) => work })
+const terminal = { progress: (_, work) => work }
+const connectionAt = (url) => ({ client: () => new RollcallClient({ registries: [url] }) })
 
 test('H7: commands that read one instance take a name as info does', (t) =>
   atDesk(async (desk) => {
@@ -109,27 +110,28 @@ test('H7: commands that read one instance take a name as info does', (t) =>
       'shop/flight-search': dead,
     })) {
       const { stdout } = await desk.run(['info', name, '--json', '--registry', url])
-      const ids = [JSON.parse(stdout).entity_id, await findEntity(contextAt(url), name)]
+      const ids = [JSON.parse(stdout).entity_id, await findEntity(terminal, connectionAt(url), name)]
       assert.deepEqual(ids, [agent.id, agent.id], name)
     }
     for (const name of ['', '.', '..'])
-      await assert.rejects(findEntity(contextAt(url), name), { code: 'entity_not_found' }, name)
+      await assert.rejects(findEntity(terminal, connectionAt(url), name), { code: 'entity_not_found' }, name)
   }))
 
 test('a command that changes an instance takes a bare name as it is typed, and does not choose among namesakes', async (t) => {
   const { url, run, team } = await startRealViews(t)
-  const [context, shop] = [contextAt(url), await team('shop')]
+  const connection = connectionAt(url)
+  const shop = await team('shop')
   await shop.create()
   const instance = await shop.instance(1)
   const other = await run(2, 'My Agent')
   await run(4, 'my-agent')
-  assert.equal(await findEntityToChange(context, 'My Agent'), other.agent.id)
+  assert.equal(await findEntityToChange(terminal, connection, 'My Agent'), other.agent.id)
   await other.deregister()
   // A script that cleans up twice must not hit the service with the same DNS label.
-  await assert.rejects(findEntityToChange(context, 'My Agent'), { code: 'entity_not_found' })
+  await assert.rejects(findEntityToChange(terminal, connection, 'My Agent'), { code: 'entity_not_found' })
   await run(3, 'checkout')
-  await assert.rejects(findEntityToChange(context, 'checkout'), /2 instances match/)
-  assert.equal(await findEntityToChange(context, 'shop/checkout'), instance.agent.id)
+  await assert.rejects(findEntityToChange(terminal, connection, 'checkout'), /2 instances match/)
+  assert.equal(await findEntityToChange(terminal, connection, 'shop/checkout'), instance.agent.id)
 })
 
 test('H7: watch follows every instance of a service, also one that registers later, and no namesake', (t) =>

@@ -30,7 +30,7 @@ url                      url > -       url       url       url       url       u
 admin                    - > -         admin     admin     admin     admin     -          admin         admin     - > -                - > -         - > -                admin     -
 login                    login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login
 node                     node > -      stops     stops     stops     node      node       stops         stops     node > -             node > -      node > -             node      node
-init                     init > -      init      init      init      init      init       init          init      init > init          init > -      init > init          -         -
+init                     init > -      init      init      init      init      init       init          init      init > -             init > -      init > init          -         -
 key                      - > -         stops     stops     stops     -         key        key           key       - > -                - > -         - > -                -         -
 option, variable, admin  option > -    option    option    option    option    option     option        option    option > option      option > -    option > option      option    option
 variable, file           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
@@ -42,7 +42,7 @@ variable, node           variable > -  variable  variable  variable  variable  v
 login, node              login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login
 variable, init           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
 login, init              login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login
-admin, init              init > -      admin     admin     admin     admin     init       admin         admin     init > init          init > -      init > init          admin     -
+admin, init              init > -      admin     admin     admin     admin     init       admin         admin     init > -             init > -      init > init          admin     -
 key, variable            variable > -  variable  variable  variable  variable  variable   key&variable  variable  variable > variable  variable > -  variable > variable  variable  variable
 key, login               login > -     login     login     login     login     key&login  key&login     login     login > -            login > -     login > login        login     login
 key, node                node > -      stops     stops     stops     node      key        key           key       node > -             node > -      node > -             node      node

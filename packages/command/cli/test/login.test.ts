@@ -99,8 +99,8 @@ test('both flows end when their time is over, and polls slow down on demand and 
     },
   }
   const client = await Issuer.discover({ issuer: issuer.url, clientId: 'rollcall', tokenKind: 'access' })
-  const context = { printError: () => undefined, warn: () => undefined }
-  const attempt = { context, issuer: client, clock, parameters: {}, signal: new AbortController().signal }
+  const terminal = { printError: () => undefined, warn: () => undefined }
+  const attempt = { terminal, issuer: client, clock, parameters: {}, signal: new AbortController().signal }
   issuer.deviceSeconds = 15
   issuer.errors = { '/token': ['authorization_pending', 'slow_down', 'authorization_pending'] }
   await assert.rejects(deviceFlow(attempt, await requestDeviceCode(attempt)), /has expired/)

@@ -6,8 +6,8 @@ import { showProgress } from '../src/output/progress.ts'
 import { styleFor } from '../src/output/style.ts'
 import { facts, table } from '../src/output/table.ts'
 import { ago } from '../src/output/time.ts'
-import { Context } from '../src/program/context.ts'
 import { reportOf, reportText, UsageError } from '../src/program/failure.ts'
+import { Terminal } from '../src/program/terminal.ts'
 import { agreement, type NodeAnswer } from '../src/remote/ask-all.ts'
 
 test('columns fit their widest cell without color codes, and lines have no trailing spaces', () => {
@@ -37,12 +37,12 @@ test('control characters in untrusted text are replaced in all output', () => {
   const written: string[] = []
   const stream = { isTTY: true, write: (text: string) => written.push(text) }
   const io = { stdout: stream, stderr: stream, environment: {} }
-  const context = new Context({}, io)
-  const human = [...table(['NAME'], [[context.style.red(hostile)]]), ...facts([['name', hostile]])]
-  context.result({ json: hostile, quiet: [], human })
-  context.line(hostile)
-  context.note(hostile)
-  context.printError(hostile)
+  const terminal = new Terminal({}, io)
+  const human = [...table(['NAME'], [[terminal.style.red(hostile)]]), ...facts([['name', hostile]])]
+  terminal.result({ json: hostile, quiet: [], human })
+  terminal.line(hostile)
+  terminal.note(hostile)
+  terminal.printError(hostile)
   const clean = 'a�[32mb�]0;title���c�2J�gnp�'
   assert.deepEqual(
     written,
@@ -50,7 +50,7 @@ test('control characters in untrusted text are replaced in all output', () => {
   )
 
   written.length = 0
-  new Context({ json: true }, io).result({ json: { name: hostile }, quiet: [], human: [] })
+  new Terminal({ json: true }, io).result({ json: { name: hostile }, quiet: [], human: [] })
   assert.match(written.join(''), /^[\n -~]+$/)
   assert.deepEqual(JSON.parse(written.join('')), { name: hostile })
 })

@@ -7,15 +7,16 @@ import { serve } from '../../../../test/clients/support/mcp-servers.ts'
 import { until, within } from '../../../../test/e2e/support/wait.ts'
 import { callThroughNode } from '../src/call/through-node.ts'
 import { watcherTokens } from '../src/fleet/tokens.ts'
-import { Context } from '../src/program/context.ts'
+import { Connection } from '../src/program/connection.ts'
+import { Terminal } from '../src/program/terminal.ts'
 import type { Desk } from './command.ts'
 import { age, fails, savedLogins, startServers, succeeds } from './login-support.ts'
 
 const { issuer, node, open, begin } = await startServers()
 
-const contextAt = ({ environment }: Desk): Context => {
+const connectionAt = ({ environment }: Desk): Connection => {
   const nowhere = { write: () => true }
-  return new Context({}, { stdout: nowhere, stderr: nowhere, environment })
+  return new Connection({}, new Terminal({}, { stdout: nowhere, stderr: nowhere, environment }))
 }
 
 test('a token that is given wins over the login, and an option or a file without one does too', async (t) => {
@@ -61,7 +62,7 @@ test('a login goes only to the nodes that it is for', async (t) => {
     await desk.call(args)
     assert.ok(sent.length > before, args.join(' '))
   }
-  await assert.rejects(contextAt(desk).clientOf([stranger.url]).cluster())
+  await assert.rejects(connectionAt(desk).clientOf([stranger.url]).cluster())
   await fails(desk.call(['node', 'drain', ...alone]), 2, /needs an admin token.*rollcall login/)
   await fails(desk.call(['node', 'drain', ...first]), 4, new RegExp(`your login is not for ${stranger.url};`))
   assert.deepEqual([...new Set(sent)], [undefined])
@@ -71,9 +72,9 @@ test('a login goes only to the nodes that it is for', async (t) => {
 test('a watcher and a call through a node have the login too', async (t) => {
   const { desk, logIn } = begin(t)
   await logIn()
-  const context = contextAt(desk)
-  assert.equal(await watcherTokens(context).registry.token(), savedLogins(desk)[0].token)
-  const call = callThroughNode(context, 'none', { name: 'a', arguments: '{}' }, t.signal)
+  const connection = connectionAt(desk)
+  assert.equal(await watcherTokens(connection).registry.token(), savedLogins(desk)[0].token)
+  const call = callThroughNode(connection.terminal, connection, 'none', { name: 'a', arguments: '{}' }, t.signal)
   await assert.rejects(call, { code: 'service_not_found' })
 })
 
@@ -161,7 +162,7 @@ test('a login outlasts an outage of its issuer, which a command asks only once',
   await logIn()
   age(desk, { renewAtMs: 0 })
   issuer.errors = { '/token': ['temporarily_unavailable'] }
-  const client = contextAt(desk).client()
+  const client = connectionAt(desk).client()
   for (const _ of [1, 2]) await client.read('/v1/cluster/bans')
   assert.equal(issuer.refreshes.length, 1)
   age(desk)

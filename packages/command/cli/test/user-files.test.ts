@@ -6,7 +6,8 @@ import { test } from 'node:test'
 import { formatTeamToken } from '@rollcall/protocol'
 import { parseServicesFile } from '@rollcall/watcher/file'
 import { FORMS, giveAway, identityOf } from '../../../base/identity/test/path-forms.ts'
-import { Context } from '../src/program/context.ts'
+import { Connection } from '../src/program/connection.ts'
+import { Terminal } from '../src/program/terminal.ts'
 import { atDesk } from './command.ts'
 import { noNode } from './no-node.ts'
 
@@ -69,7 +70,7 @@ test('the token that was appended to a file last counts, however the file ended'
     const streams = { stdout: process.stdout, stderr: process.stderr, environment: desk.environment }
     const tokenIn = (text: string): string | undefined => {
       writeFileSync(tokenFile, text)
-      return new Context({ tokenFile }, streams).token
+      return new Connection({ tokenFile }, new Terminal({}, streams)).token
     }
     for (const old of [plain('a'), keyed('a'), `"${plain('a')}"`, plain('a') + plain('c')])
       for (const end of ['\n', '', '\r\n', ' ', ' # of Ada\n', ' # of Ada'])

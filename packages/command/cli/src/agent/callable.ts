@@ -3,12 +3,18 @@ import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import { type Callable, formatKey, formatSignature, sameAgentText } from '@rollcall/protocol'
 import type { Target } from '@rollcall/watcher/command'
 import { teamInUse } from '../credentials/developer.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { ExposeFlags } from './expose.ts'
 
 /** A watcher leaves an offer that cannot work to its log. A single run would have no purpose, so it ends. @throws UsageError */
-export const checkOffer = (context: Context, { agentKey }: ExposeFlags, target: Target): void => {
+export const checkOffer = (
+  terminal: Terminal,
+  connection: Connection,
+  { agentKey }: ExposeFlags,
+  target: Target,
+): void => {
   const { callable, address, command, isUnread, protocol, forCallers } = target
   if (Object.values({ ...forCallers?.headers, ...forCallers?.env }).some((text) => /\$\{caller\.secret\}/.test(text)))
     throw new UsageError(
@@ -20,8 +26,8 @@ export const checkOffer = (context: Context, { agentKey }: ExposeFlags, target: 
     throw new UsageError(
       '--callable needs an MCP server or an A2A agent that is read: pass --url, or --stdio and its command.',
     )
-  const hasSecret = Boolean(context.environment.ROLLCALL_SERVICE?.trim() && context.hasTokenOrLogin)
-  if (teamInUse(context) === undefined && !hasSecret)
+  const hasSecret = Boolean(terminal.environment.ROLLCALL_SERVICE?.trim() && connection.hasTokenOrLogin)
+  if (teamInUse(connection) === undefined && !hasSecret)
     throw new UsageError(
       "--callable needs the token of a team in ROLLCALL_TOKEN, and no --key; `rollcall team token NAME` prints one. The key of one of Zynd's agents goes into --agent-key.",
     )
@@ -32,15 +38,18 @@ export const checkOffer = (context: Context, { agentKey }: ExposeFlags, target: 
  * the variables of Zynd's SDKs can stand in for the option.
  */
 export const sameAgentProof = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   { agentKey }: ExposeFlags,
   id: string,
 ): Promise<Pick<Callable, 'same_as'>> => {
-  const { ZYND_AGENT_KEYPAIR_PATH: ofAgent, ZYND_SERVICE_KEYPAIR_PATH: ofService } = context.environment
+  const { ZYND_AGENT_KEYPAIR_PATH: ofAgent, ZYND_SERVICE_KEYPAIR_PATH: ofService } = terminal.environment
   const usual =
     agentKey === undefined && (ofAgent || ofService) ? await readKeyFile(ofAgent || ofService || '') : undefined
   const pair =
-    agentKey === undefined ? usual?.ok && usual.value : await context.key(context.path(agentKey, '--agent-key'))
+    agentKey === undefined
+      ? usual?.ok && usual.value
+      : await connection.keyFile.read(terminal.path(agentKey, '--agent-key'))
   if (!pair) return {}
   const { publicKey, sign } = nativeSigner(pair.seed)
   return { same_as: { public_key: formatKey(publicKey), signature: formatSignature(await sign(sameAgentText(id))) } }

@@ -8,7 +8,8 @@ import { type DeveloperProof, entityIdOf, parseHttpUrl } from '@rollcall/protoco
 import { dialable, type Target } from '@rollcall/watcher/command'
 import { createKey } from '../credentials/entity-key.ts'
 import { proofFor } from '../credentials/identity.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { ProfileOptions } from './profile-options.ts'
 
 const TIMEOUT_MS = 2_000
@@ -28,7 +29,8 @@ export const endpointOf = ({ command, address, isUnread }: Target): Endpoint | u
  * that file, so that a second server does not take the place of the first.
  */
 export const endpointKey = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: ProfileOptions & { readonly key?: string; readonly expose?: string },
   endpoint: Endpoint,
 ): Promise<{
@@ -37,23 +39,25 @@ export const endpointKey = async (
   /** The owner has registered this key before. */
   readonly sharesRecord: boolean
 }> => {
-  const { keyPath } = context
+  const keyPath = connection.keyFile.path
   const hash = createHash('sha256').update(JSON.stringify(endpoint)).digest('hex').slice(0, 16)
-  const isChosen = Boolean(options.key ?? options.developerKey ?? context.environment.ROLLCALL_KEY?.trim())
+  const isChosen = Boolean(options.key ?? options.developerKey ?? terminal.environment.ROLLCALL_KEY?.trim())
   const ownPath = isChosen ? keyPath : join(dirname(keyPath), 'endpoints', `${hash}.json`)
   const hasOwn = !isChosen && (existsSync(ownPath) || Array.isArray(endpoint) || options.expose !== undefined)
-  const sharesRecord = !hasOwn && existsSync(keyPath) && (await mayBeRegistered(context, options))
+  const sharesRecord = !hasOwn && existsSync(keyPath) && (await mayBeRegistered(connection, options))
   const path = sharesRecord ? keyPath : ownPath
-  if (!existsSync(path)) await createKey(context, options, path)
-  const pair = await context.key(path)
-  return { pair, developerProof: await proofFor(context, pair, options), sharesRecord }
+  if (!existsSync(path)) await createKey(terminal, connection, options, path)
+  const pair = await connection.keyFile.read(path)
+  return { pair, developerProof: await proofFor(connection, pair, options), sharesRecord }
 }
 
-const mayBeRegistered = async (context: Context, { type = 'agent' }: ProfileOptions): Promise<boolean> => {
-  const signer = nativeSigner((await context.key()).seed)
+const mayBeRegistered = async (connection: Connection, { type = 'agent' }: ProfileOptions): Promise<boolean> => {
+  const signer = nativeSigner((await connection.keyFile.read()).seed)
   const id = entityIdOf(type, signer.publicKey)
   try {
-    await context.clientOf(context.registries.urls, signer, { timeoutMs: TIMEOUT_MS }).get(id, { consistency: 'local' })
+    await connection
+      .clientOf(connection.registries.urls, signer, { timeoutMs: TIMEOUT_MS })
+      .get(id, { consistency: 'local' })
     return true
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error

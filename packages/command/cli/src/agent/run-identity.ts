@@ -6,8 +6,9 @@ import { foldText, nameProblem, parseFqan, parseServiceSecret, quoteText, type S
 import type { Target } from '@rollcall/watcher/command'
 import { teamInUse } from '../credentials/developer.ts'
 import { entityKey } from '../credentials/entity-key.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { endpointKey, endpointOf } from './endpoint-key.ts'
 import type { ProfileOptions } from './profile-options.ts'
 
@@ -22,22 +23,23 @@ export interface RunIdentity {
 }
 
 export const runIdentity = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: ProfileOptions & { readonly key?: string; readonly expose?: string },
   target: Target,
 ): Promise<RunIdentity> => {
   const { fields } = target
   const endpoint = endpointOf(target)
-  const secret = context.environment.ROLLCALL_SERVICE?.trim()
+  const secret = terminal.environment.ROLLCALL_SERVICE?.trim()
   // An empty variable without a name is most likely a secret that did not arrive.
   if (secret === undefined || (secret === '' && fields.name !== undefined)) {
-    const team = (options.developerKey ?? options.index) === undefined ? teamInUse(context) : undefined
+    const team = (options.developerKey ?? options.index) === undefined ? teamInUse(connection) : undefined
     if (team !== undefined && fields.name !== undefined)
       return teamInstance(team, foldText(fields.name).replace(new RegExp(`^${team.name}/`), ''), target)
     const { pair, developerProof, sharesRecord } =
       fields.name === undefined && endpoint !== undefined
-        ? await endpointKey(context, options, endpoint)
-        : { ...(await entityKey(context, options)), sharesRecord: true }
+        ? await endpointKey(terminal, connection, options, endpoint)
+        : { ...(await entityKey(terminal, connection, options)), sharesRecord: true }
     const proof = developerProof === undefined ? {} : { developerProof }
     return { signer: nativeSigner(pair.seed), fields, proof, sharesRecord }
   }

@@ -9,7 +9,8 @@ import {
 } from '@rollcall/client'
 import { CLOSE_CODES, type CloseReason, type EntityId, type Signer } from '@rollcall/protocol'
 import type { Detection, SelfListener, WatcherEvent } from '@rollcall/watcher/command'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { cardWarning, type Exposure } from './card-warning.ts'
 import { reportFirstHeartbeat } from './first-heartbeat.ts'
 
@@ -33,7 +34,8 @@ const END_OF_ERROR: Readonly<Record<string, CloseReason>> = {
 }
 
 export class RunOutput implements SelfListener {
-  readonly #context: Context
+  readonly #terminal: Terminal
+  readonly #connection: Connection
   readonly #entity: Entity
   /** Refusals since the last accepted heartbeat. Each is printed once. */
   readonly #refusals = new Set<string>()
@@ -45,25 +47,26 @@ export class RunOutput implements SelfListener {
   #wasDisconnected = false
   #hasEnded = false
 
-  constructor(context: Context, entity: Entity) {
-    this.#context = context
+  constructor(terminal: Terminal, connection: Connection, entity: Entity) {
+    this.#terminal = terminal
+    this.#connection = connection
     this.#entity = entity
   }
 
   readonly log = (line: string): void => {
-    const context = this.#context
-    if (this.#entity.hasChild || context.json || context.quiet) context.note(line)
-    else context.line(line)
+    const terminal = this.#terminal
+    if (this.#entity.hasChild || terminal.json || terminal.quiet) terminal.note(line)
+    else terminal.line(line)
   }
 
   /** With --json, standard error is reserved for the report of a failure. */
   warn(detail: string): void {
-    if (this.#context.json) this.#context.jsonLine({ kind: 'problem', detail })
-    else this.#context.printError(`rollcall: warning: ${detail}`)
+    if (this.#terminal.json) this.#terminal.jsonLine({ kind: 'problem', detail })
+    else this.#terminal.printError(`rollcall: warning: ${detail}`)
   }
 
   readonly onEvent = ({ kind, name, detail = '', call }: WatcherEvent): void => {
-    if (kind === 'call') return this.#context.json ? this.#context.jsonLine({ kind, call }) : this.log(detail)
+    if (kind === 'call') return this.#terminal.json ? this.#terminal.jsonLine({ kind, call }) : this.log(detail)
     const { id } = this.#entity
     this.#hasAnswered ||= kind === 'up'
     if (kind === 'up' || kind === 'down') this.#isDown = kind === 'down'
@@ -80,7 +83,7 @@ export class RunOutput implements SelfListener {
   }
 
   readonly onRetry = (error: RollcallError, retryInMs: number): void =>
-    this.#context.printError(`not registered yet: ${error.message}; next try in ${(retryInMs / 1000).toFixed(1)} s`)
+    this.#terminal.printError(`not registered yet: ${error.message}; next try in ${(retryInMs / 1000).toFixed(1)} s`)
 
   readonly onFound = ({ kind, transport, tools = [], cardUrls = [] }: Detection): void => {
     const [what, thing] = kind === 'mcp' ? [`an MCP server (${transport})`, 'tool'] : ['an A2A agent', 'skill']
@@ -91,7 +94,7 @@ export class RunOutput implements SelfListener {
 
   readonly onSession = (session: HeartbeatSession): void => {
     for (const kind of SESSION_EVENTS) session.on(kind, (event) => this.#print(event))
-    if (!this.#context.json) reportFirstHeartbeat(this.#context, { session, signer: this.#entity.signer }, this.log)
+    if (!this.#terminal.json) reportFirstHeartbeat(this.#connection, { session, signer: this.#entity.signer }, this.log)
   }
 
   readonly onEnd = (end: { readonly error: unknown } | { readonly refusal: Refusal }): void => {
@@ -100,7 +103,7 @@ export class RunOutput implements SelfListener {
     const reason = END_OF_ERROR[end.refusal.code] ?? 'revoked'
     const { meaning, code } = CLOSE_CODES[reason]
     const remedy = reason === 'revoked' ? ` ${errorSpec('secret_revoked').remedy}` : ''
-    this.#context.printError(`rollcall: ${reason}: ${meaning}${remedy} (close code ${code})`)
+    this.#terminal.printError(`rollcall: ${reason}: ${meaning}${remedy} (close code ${code})`)
   }
 
   /** A start may take several writes, some of them before the endpoint has said anything. */
@@ -117,7 +120,7 @@ export class RunOutput implements SelfListener {
 
   #print(event: SessionEvent): void {
     if (event.kind === 'acked' && event.status === 'active') this.#wasActive = true
-    if (this.#context.json) return this.#context.jsonLine(event)
+    if (this.#terminal.json) return this.#terminal.jsonLine(event)
     if (event.kind === 'acked') this.#refusals.clear()
     // Heartbeats that never began do not stop.
     if (event.kind === 'stopped' && event.error === undefined && !this.#wasActive) return

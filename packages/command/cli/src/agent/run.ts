@@ -6,8 +6,9 @@ import { registrationToken } from '../credentials/admin-token.ts'
 import { teamInUse } from '../credentials/developer.ts'
 import { tokensForChild } from '../credentials/token-text.ts'
 import { secretPathsOf } from '../fleet/secret-paths.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { checkOffer, sameAgentProof } from './callable.ts'
 import type { EndpointOptions } from './endpoint-options.ts'
 import { targetOfOptions } from './entry.ts'
@@ -29,49 +30,57 @@ export interface RunOptions extends ProfileOptions, EndpointOptions, ExposeFlags
 
 const DRAIN_MS = 2_000
 
-export const runOne = async (context: Context, words: readonly string[], options: RunOptions): Promise<number> => {
+export const runOne = async (
+  terminal: Terminal,
+  connection: Connection,
+  words: readonly string[],
+  options: RunOptions,
+): Promise<number> => {
   const localUrl = await exposedUrl(options)
   // The parser of the entry reads the URL, which may have variables and secrets.
   const { url: _, ...profile } = options
   const described = { options, fields: profileFields(profile), command: words, localUrl }
-  const target = targetOfOptions(described, context.environment)
-  checkOffer(context, options, target)
+  const target = targetOfOptions(described, terminal.environment)
+  checkOffer(terminal, connection, options, target)
   const hasChild = words.length > 0 && !options.stdio
-  const { urls } = context.registries
-  const token = registrationToken(context)
-  const { signer, serviceKey, fields, proof, sharesRecord } = await runIdentity(context, profile, target)
+  const { urls } = connection.registries
+  const token = registrationToken(connection)
+  const { signer, serviceKey, fields, proof, sharesRecord } = await runIdentity(terminal, connection, profile, target)
   const { type = 'agent', expose, allow } = options
   const id = entityIdOf(type, signer.publicKey)
   const exposure = () => (tunnel && localUrl ? { localUrl, relayUrl: tunnel.url } : undefined)
-  const output: RunOutput = new RunOutput(context, { id, signer, hasChild, exposure })
-  for (const detail of idleOptions(options, hasChild, context.environment)) output.warn(detail)
-  const client = context.clientOptions(urls)
+  const output: RunOutput = new RunOutput(terminal, connection, { id, signer, hasChild, exposure })
+  for (const detail of idleOptions(options, hasChild, terminal.environment)) output.warn(detail)
+  const client = connection.clientOptions(urls)
   const tunnel =
     expose === undefined
       ? undefined
       : await prepareTunnel({ ...client, signer, type, expose, allow, log: output.log }, output.onRetry)
   const variables = async () => ({
     ROLLCALL_SERVICE: undefined,
-    ...tokensForChild(context.environment),
+    ...tokensForChild(terminal.environment),
     ROLLCALL_ENTITY_ID: id,
-    ROLLCALL_NAME: fields.name ?? (await nameOf(context, urls, { id, signer })),
+    ROLLCALL_NAME: fields.name ?? (await nameOf(connection, urls, { id, signer })),
     ...(tunnel && { ROLLCALL_RELAY_URL: tunnel.url }),
   })
   // Only such an entity keeps its record from an earlier run, which may have been callable.
-  const withdrawn = !sharesRecord && teamInUse(context) !== undefined && { callable: null }
-  const callable = target.callable && { ...target.callable, ...(await sameAgentProof(context, options, id)) }
+  const withdrawn = !sharesRecord && teamInUse(connection) !== undefined && { callable: null }
+  const callable = target.callable && {
+    ...target.callable,
+    ...(await sameAgentProof(terminal, connection, options, id)),
+  }
   const own = { name: fields.name ?? id, fields: { ...fields, ...withdrawn }, callable, startedMs: Date.now() }
   const hasOnlyRecord = (target.address ?? target.command) === undefined && /^(?:tcp)?$/i.test(options.check ?? '')
   const wrapper = new Wrapper({
     registry: { ...client, ...token },
     onEvent: output.onEvent,
     listener: output,
-    secretPaths: secretPathsOf(context, options),
+    secretPaths: secretPathsOf(terminal, connection, options),
     follow: async (want, signal) => {
       if (!hasOnlyRecord) return want({ ...target, ...own })
       const onCheck = (check: string): void =>
-        want({ ...targetOfOptions({ ...described, options: { ...options, check } }, context.environment), ...own })
-      await followRegisteredPort(context.clientOf(urls, signer), id, { onCheck, onRetry: output.onRetry }, signal)
+        want({ ...targetOfOptions({ ...described, options: { ...options, check } }, terminal.environment), ...own })
+      await followRegisteredPort(connection.clientOf(urls, signer), id, { onCheck, onRetry: output.onRetry }, signal)
     },
     self: { signer, serviceKey, register: { type, ...proof }, sharesRecord },
     tunnel,

@@ -1,6 +1,6 @@
 /** The person's login or token, as the bridge sends it to a node. */
 import { type Failure, fail } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import type { ChosenRegistries } from '../remote/registry.ts'
 import type { Credential } from './nodes.ts'
 import { ownCommandLine } from './own-command.ts'
@@ -10,20 +10,21 @@ import { ownCommandLine } from './own-command.ts'
  * @param entry the options with which `connect` writes the same entry again.
  */
 export const credentialOf = (
-  context: Context,
+  connection: Connection,
   registries: ChosenRegistries,
   entry: readonly string[] = [],
 ): Credential => ({
-  token: (url) => context.currentToken(url),
-  renew: async (refused) => context.login?.renewRefused(refused),
+  token: (url) => connection.currentToken(url),
+  renew: async (refused) => connection.login?.renewRefused(refused),
   explain: ({ code, message }): Failure => {
     const run = (...words: readonly string[]): string => `\`${ownCommandLine(words, registries)}\``
-    if (context.token !== undefined)
+    if (connection.token !== undefined)
       return fail(
         code,
         `${message}. Get a new token from the operator, and run ${run('connect', 'EDITOR', ...entry, '--write', '--token', 'TOKEN')}`,
       )
-    const cause = context.login === undefined ? 'you are not logged in to rollcall' : (context.login.problem ?? message)
+    const cause =
+      connection.login === undefined ? 'you are not logged in to rollcall' : (connection.login.problem ?? message)
     return fail(code, `${cause}. Nothing has run. Run ${run('login')} in a terminal, and try again`)
   },
 })

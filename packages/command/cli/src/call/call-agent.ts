@@ -3,8 +3,9 @@ import type { CallToolResult } from '@modelcontextprotocol/client'
 import { ENDS_OF_TASKS, RollcallClient, type Task, type TaskEvent } from '@rollcall/client'
 import { AGENT_TOOL, type JsonObject } from '@rollcall/protocol'
 import { answerTo, canAsk } from '../output/confirm.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { asTold } from './through-node.ts'
 import { print } from './tool-result.ts'
 
@@ -36,14 +37,18 @@ const NOT_SENT = 'your message was not sent, because the task had gone on meanwh
 const LEFT = { code: 'canceled', exit: EXIT.failed, message: 'the task was canceled' }
 
 export const callAgent = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   { service, title, skills }: Agent,
   asked: AgentCall,
   signal: AbortSignal,
 ): Promise<void> => {
-  const client = new RollcallClient({ ...context.clientOptions(context.registries.urls), taskPatienceMs: PATIENCE_MS })
+  const client = new RollcallClient({
+    ...connection.clientOptions(connection.registries.urls),
+    taskPatienceMs: PATIENCE_MS,
+  })
   const { skill, input } = firstCallOf(skills, asked)
-  const [target, output] = [`${service}:${skill}`, new TaskOutput(context)]
+  const [target, output] = [`${service}:${skill}`, new TaskOutput(terminal)]
   const sending = { signal, onStatus: (text: string): void => output.showStatus(text) }
   let task = asked.task === undefined ? undefined : client.task(target, asked.task)
   try {
@@ -54,29 +59,29 @@ export const callAgent = async (
     for (;;) {
       for await (const event of task.events({ signal })) await output.show(event)
       const { state, id } = task
-      if (state === 'canceled' && asked.cancel) return context.note(LEFT.message)
+      if (state === 'canceled' && asked.cancel) return terminal.note(LEFT.message)
       if (state === 'completed' && isSent) return
       if (!state.endsWith('_required'))
         throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: ENDS_OF_TASKS[state] ?? NOT_SENT })
-      if (!isSent) context.warn(NOT_SENT)
-      if (!canAsk(context) || context.json) throw unanswered(id)
-      const message = await answerTo(context, '> ', signal)
+      if (!isSent) terminal.warn(NOT_SENT)
+      if (!canAsk(terminal) || terminal.json) throw unanswered(id)
+      const message = await answerTo(terminal, '> ', signal)
       if (message === undefined) throw signal.reason ?? new CommandError(LEFT)
       isSent = message === '' || (await task.answer(message, sending))
     }
   } catch (error) {
-    if (task !== undefined) await leave(context, title, task, signal.aborted ? LEFT.code : Object(error).code)
-    throw asTold(context, error)
+    if (task !== undefined) await leave(terminal, title, task, signal.aborted ? LEFT.code : Object(error).code)
+    throw asTold(connection, error)
   }
 }
 
-const leave = async (context: Context, title: string, task: Task, code: string): Promise<void> => {
+const leave = async (terminal: Terminal, title: string, task: Task, code: string): Promise<void> => {
   if (code === LEFT.code)
     await task
       .cancel({ signal: AbortSignal.timeout(CANCEL_MS) })
-      .catch(() => context.warn(`the task ${task.id} could not be canceled`))
+      .catch(() => terminal.warn(`the task ${task.id} could not be canceled`))
   else if (!SETTLED.includes(code))
-    context.note(`the task may go on; to wait for it: rollcall call ${title} --task ${task.id}`)
+    terminal.note(`the task may go on; to wait for it: rollcall call ${title} --task ${task.id}`)
 }
 
 const unanswered = (task: string): CommandError =>
@@ -89,26 +94,26 @@ const unanswered = (task: string): CommandError =>
 
 /** Prints statuses as they come, and the answer once it is whole, because an agent may still replace its chunks. */
 class TaskOutput {
-  readonly #context: Context
+  readonly #terminal: Terminal
   #heard = ''
   /** Following a task begins with its latest status, which may have come already. */
   #latest = ''
   /** Each result begins with all artifacts, also those that came with an earlier question. */
   #printed: readonly string[] = []
 
-  constructor(context: Context) {
-    this.#context = context
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal
   }
 
   showStatus(text: string): void {
     if (text === this.#latest) return
     this.#latest = text
     this.#heard = (this.#heard + text).slice(-HEARD_CHARS_MAX)
-    this.#context.note(text)
+    this.#terminal.note(text)
   }
 
   async show(event: TaskEvent): Promise<void> {
-    const context = this.#context
+    const terminal = this.#terminal
     if (event.type === 'status') return this.showStatus(event.text)
     if (!('result' in event)) return
     this.#latest = ''
@@ -116,11 +121,11 @@ class TaskOutput {
     const missed = String(notes.statuses ?? '')
       .split('\n')
       .filter((line) => !this.#heard.includes(line))
-    for (const line of missed) context.note(line)
-    if (notes.warning !== undefined) context.warn(String(notes.warning))
+    for (const line of missed) terminal.note(line)
+    if (notes.warning !== undefined) terminal.warn(String(notes.warning))
     const news = content.filter((part, at) => JSON.stringify(part) !== this.#printed[at])
     this.#printed = content.slice(0, Number(notes.message_at ?? 0)).map((part) => JSON.stringify(part))
-    return print(context, { content: news } as unknown as CallToolResult, json)
+    return print(terminal, { content: news } as unknown as CallToolResult, json)
   }
 }
 

@@ -5,22 +5,22 @@ import type { Data } from './data.ts'
 import { type Call, interrupted, refused, send } from './send.ts'
 
 export const callPath = async (call: Call, url: string, method: string, data: Data | undefined): Promise<void> => {
-  const { context, target, signal } = call
+  const { terminal, target, signal } = call
   const { statusCode, headers, body } = await send(call, { url, method, ...data })
   // A program gets the bytes as they are. On a terminal, they must not be able to control it.
-  const decoder = context.isTerminal ? new TextDecoder() : undefined
+  const decoder = terminal.isTerminal ? new TextDecoder() : undefined
   let isLineOpen = false
   try {
     for await (const chunk of body) {
       const text = decoder?.decode(chunk, { stream: true })
       isLineOpen = text?.endsWith('\n') === false
-      await context.write(text === undefined ? chunk : forTerminal(text))
-      if (context.outputFailure.aborted) break
+      await terminal.write(text === undefined ? chunk : forTerminal(text))
+      if (terminal.outputFailure.aborted) break
     }
   } catch (error) {
     throw signal.aborted ? signal.reason : interrupted(target, `the answer is incomplete (${reasonOf(error)})`)
   } finally {
-    if (isLineOpen) context.line('')
+    if (isLineOpen) terminal.line('')
   }
   if (statusCode < 300) return
   const isRedirect = statusCode < 400 && headers.location !== undefined

@@ -23,11 +23,11 @@ export const callTool = async (call: Call, tool: ToolCall): Promise<void> => {
   const result = await resultOf(call, exchange, tool).catch((error: unknown) => {
     throw explained(call, exchange, exchange.signal.aborted ? exchange.signal.reason : error)
   })
-  await showResult(call.context, tool.name, result)
+  await showResult(call.terminal, tool.name, result)
 }
 
 const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Promise<string> => {
-  const { context, target } = call
+  const { terminal, target } = call
   const registered = tool.skipsCheck ? undefined : await registeredTool(call, tool.name)
   const request = { url: target.url, fetch: exchange.fetch, signal: exchange.signal }
   const opening = await openMcp(request)
@@ -48,7 +48,7 @@ const resultOf = async (call: Call, exchange: McpExchange, tool: ToolCall): Prom
     if (registered !== undefined) requireSame(target, registered, live)
     const onNotification = ({ method, params }: McpMessage): undefined => {
       const progress = method === 'notifications/progress' && progressIn(params)
-      if (progress) context.note(progressText(progress))
+      if (progress) terminal.note(progressText(progress))
     }
     exchange.stage = 'calling'
     const message = toolRequest(tool.name, { text: tool.arguments, value: JSON.parse(tool.arguments) })

@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer'
 import { open } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { asOneLine, isJsonObject, jsonProblem } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 export interface Data {
   readonly body: Buffer | Readable
@@ -15,10 +15,10 @@ export interface Data {
 const BUFFER_BYTES_MAX = 16 * 1024 * 1024
 const BINARY = 'application/octet-stream'
 
-export const readData = async (context: Context, given: string): Promise<Data> => {
+export const readData = async (terminal: Terminal, given: string): Promise<Data> => {
   if (given === '-' || given === '@-') return fromStream(process.stdin)
   if (!given.startsWith('@')) return fromBuffer(Buffer.from(given))
-  const path = context.path(given.slice(1), '--data')
+  const path = terminal.path(given.slice(1), '--data')
   try {
     const file = await open(path)
     const { size } = await file.stat()

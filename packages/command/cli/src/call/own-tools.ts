@@ -1,7 +1,8 @@
 /** Calls for a token that has only the scope `call`. It cannot look a service up, so it goes by the tools that a node shows it. */
 import { AGENT_TOOL, canonicalJson, isJsonObject, objectAt } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { callAgent } from './call-agent.ts'
 import { argumentsIn } from './data.ts'
 import { isPath } from './target.ts'
@@ -21,14 +22,19 @@ export interface OwnCall {
 const ONLY_TOOLS =
   'this token can only call tools through a node: name one as TEAM/NAME:TOOL. `rollcall tools` lists them.'
 
-export const callOwnTool = async (context: Context, call: OwnCall, signal: AbortSignal): Promise<void> => {
+export const callOwnTool = async (
+  terminal: Terminal,
+  connection: Connection,
+  call: OwnCall,
+  signal: AbortSignal,
+): Promise<void> => {
   const { first, what, data, task, cancel } = call
   if (what !== undefined && isPath(what)) throw new UsageError(ONLY_TOOLS)
   const [, service = first, skill] = /^(?!zns:)([^:]+):(.+)$/s.exec(first) ?? []
-  const skills = skill !== undefined && (what ?? task) === undefined ? undefined : await skillsOf(context, service)
+  const skills = skill !== undefined && (what ?? task) === undefined ? undefined : await skillsOf(connection, service)
   if (skills !== undefined) {
     const asked = { text: what, skill, data: data && argumentsIn(data), task, cancel }
-    return callAgent(context, { service, title: service, skills }, asked, signal)
+    return callAgent(terminal, connection, { service, title: service, skills }, asked, signal)
   }
   if (task !== undefined) throw new UsageError('--task needs a callable agent')
   if (skill !== undefined && what !== undefined)
@@ -37,15 +43,21 @@ export const callOwnTool = async (context: Context, call: OwnCall, signal: Abort
     )
   const name = skill ?? what
   if (name === undefined) throw new UsageError(ONLY_TOOLS)
-  return callThroughNode(context, service, { name, arguments: argumentsIn(data), skipsCheck: false }, signal)
+  return callThroughNode(
+    terminal,
+    connection,
+    service,
+    { name, arguments: argumentsIn(data), skipsCheck: false },
+    signal,
+  )
 }
 
 /** Returns undefined unless the service is an agent, all of whose tools have one schema. */
-const skillsOf = async (context: Context, service: string): Promise<readonly string[] | undefined> => {
-  const { tools } = await context.client().read(`/v1/tools?${new URLSearchParams({ service, limit: '50' })}`)
+const skillsOf = async (connection: Connection, service: string): Promise<readonly string[] | undefined> => {
+  const { tools } = await connection.client().read(`/v1/tools?${new URLSearchParams({ service, limit: '50' })}`)
   const ids = Array.isArray(tools) ? tools.filter(isJsonObject).map(({ id }) => String(id)) : []
   if (ids[0] === undefined) return undefined
-  const schema = objectAt(await describeTool(context, ids[0]), 'tool', 'inputSchema')
+  const schema = objectAt(await describeTool(connection, ids[0]), 'tool', 'inputSchema')
   const isAgent = canonicalJson(schema) === canonicalJson(AGENT_TOOL.inputSchema)
   return isAgent ? ids.map((id) => id.slice(id.indexOf(':') + 1)) : undefined
 }

@@ -8,13 +8,15 @@ import { errorOfAnswer, proxyFor, reasonOf } from '@rollcall/client'
 import { proxyAgent } from '@rollcall/client/node'
 import { withoutTeamKey } from '@rollcall/protocol'
 import type { Dispatcher } from 'undici'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { VERSION } from '../version.ts'
 import { offline, type Target } from './target.ts'
 
 export interface Call {
-  readonly context: Context
+  readonly terminal: Terminal
+  readonly connection: Connection
   readonly target: Target
   /** Those of `--header`, for the agent. */
   readonly headers: Readonly<Record<string, string>>
@@ -35,8 +37,8 @@ const ERROR_CHARS_MAX = 64 * 1024
 
 /** Returns the answer of the agent. @throws the error of the relay, or one that says whether the request may have run. */
 export const send = async (call: Call, { url, method, body, ...own }: Sent): Promise<Dispatcher.ResponseData> => {
-  const { context, target } = call
-  const token = target.isRelayed ? await context.currentToken(url) : undefined
+  const { connection, target } = call
+  const token = target.isRelayed ? await connection.currentToken(url) : undefined
   const headers = {
     'user-agent': `rollcall/${VERSION}`,
     ...own.headers,
@@ -72,7 +74,7 @@ export const interrupted = ({ name }: Target, reason: string): CommandError =>
     message: `the connection to ${name} broke: ${reason}. The call may have run, and was not repeated`,
   })
 
-const relayError = async ({ context, target }: Call, { statusCode, body }: Dispatcher.ResponseData): Promise<Error> => {
+const relayError = async ({ target }: Call, { statusCode, body }: Dispatcher.ResponseData): Promise<Error> => {
   const decoder = new TextDecoder()
   let text = ''
   for await (const chunk of body) {
@@ -86,7 +88,7 @@ const relayError = async ({ context, target }: Call, { statusCode, body }: Dispa
     retryAfter: null,
   })
   if (error.code === 'agent_offline')
-    return offline(context, target.name, error.details?.last_heartbeat, `The relay says: ${error.message}`)
+    return offline(target.name, error.details?.last_heartbeat, `The relay says: ${error.message}`)
   // The message names the rule. The usual remedy, another token, does not help against most of them.
   if (error.code === 'forbidden')
     return new CommandError({

@@ -5,8 +5,9 @@ import { routable } from '@rollcall/core'
 import { compareText, isJsonObject, parseEntityId } from '@rollcall/protocol'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { ago } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { ambiguous } from '../remote/find-entity.ts'
 import { anyRoute, type Named } from '../remote/find-service.ts'
 import { getAnywhere } from '../remote/get-anywhere.ts'
@@ -23,13 +24,18 @@ export interface Target {
 }
 
 /** @throws CommandError `agent_offline` if no instance is active. */
-export const findTarget = async (context: Context, named: Named, text: string): Promise<Target> => {
-  const entity = named.id === undefined ? instanceOf(named.service) : await getAnywhere(context.client(), named.id)
+export const findTarget = async (
+  terminal: Terminal,
+  connection: Connection,
+  named: Named,
+  text: string,
+): Promise<Target> => {
+  const entity = named.id === undefined ? instanceOf(named.service) : await getAnywhere(connection.client(), named.id)
   const name = named.service?.name ?? entity?.name ?? text
-  if (entity?.status !== 'active') throw offline(context, name, entity?.last_heartbeat, notSent(entity))
+  if (entity?.status !== 'active') throw offline(name, entity?.last_heartbeat, notSent(entity))
   const isRelayed = typeof entity.relay_url === 'string'
-  if (!isRelayed && entity.relay_allow !== undefined && context.hasTokenOrLogin)
-    context.warn(
+  if (!isRelayed && entity.relay_allow !== undefined && connection.hasTokenOrLogin)
+    terminal.warn(
       `your token is not sent, because the node has no relay to ${name}; use --registry with a node that has one`,
     )
   const address = String(entity.relay_url ?? (entity.entity_url || entity.service_endpoint))
@@ -66,9 +72,9 @@ const notSent = (entity: Entity | undefined): string => {
   return `${health?.is === 'failed' ? `It has ${healthInWords(health)}. ` : ''}The call was not sent, and will not run later`
 }
 
-export const offline = (context: Context, name: string, lastHeartbeat: unknown, more: string): CommandError => {
+export const offline = (name: string, lastHeartbeat: unknown, more: string): CommandError => {
   const at = typeof lastHeartbeat === 'string' ? lastHeartbeat : null
-  const last = at === null ? 'no heartbeat is known' : `its last heartbeat was at ${at} (${ago(at, context.nowMs())})`
+  const last = at === null ? 'no heartbeat is known' : `its last heartbeat was at ${at} (${ago(at, Date.now())})`
   return new CommandError({
     code: 'agent_offline',
     exit: EXIT.unreachable,

@@ -20,8 +20,8 @@ const SHOWN_CHARS_MAX = 200
 const LEAD_CHARS = 40
 
 /** @throws CommandError if the instance has not registered the tool. */
-export const registeredTool = async ({ context, target }: Call, name: string): Promise<Tool> => {
-  const answer = await context.client().read(`/v1/tools/${target.id}`)
+export const registeredTool = async ({ connection, target }: Call, name: string): Promise<Tool> => {
+  const answer = await connection.client().read(`/v1/tools/${target.id}`)
   const tools = Array.isArray(answer.tools) ? answer.tools.filter(isJsonObject) : []
   const tool = tools.find((listed) => listed.name === name)
   if (tool !== undefined) return pick(tool, TOOL_MEMBERS) as Tool

@@ -1,8 +1,8 @@
 import type { CallToolResult, Progress } from '@modelcontextprotocol/client'
 import { textAt, withTextAt } from '@rollcall/protocol'
 import { WrittenJson } from '../output/terminal.ts'
-import type { Context } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { forTerminal } from './call-path.ts'
 
 export const progressText = ({ progress, total, message }: Progress): string =>
@@ -14,24 +14,24 @@ const INEXACT = /[\d.]{16}|\d[eE][+-]?\d{3}/
 const printable = (text = ''): unknown => (INEXACT.test(text) ? new WrittenJson(text) : JSON.parse(text))
 
 /** @param text the result in JSON. @throws CommandError after the output, if the tool reports an error. */
-export const showResult = async (context: Context, tool: string, text: string): Promise<void> => {
+export const showResult = async (terminal: Terminal, tool: string, text: string): Promise<void> => {
   // Go writes an empty list as null.
   const whole = (textAt(text, 'content') ?? 'null') === 'null' ? withTextAt(text, ['content'], '[]') : text
   const result: CallToolResult = JSON.parse(whole)
-  await print(context, result, whole)
+  await print(terminal, result, whole)
   if (result.isError !== true) return
   throw new CommandError({ code: 'tool_error', exit: EXIT.failed, message: `the tool ${tool} reports an error` })
 }
 
-export const print = async (context: Context, result: CallToolResult, written: string): Promise<void> => {
+export const print = async (terminal: Terminal, result: CallToolResult, written: string): Promise<void> => {
   const { content, structuredContent } = result
-  if (context.json) return context.result({ json: printable(written) as object, quiet: [], human: [] })
+  if (terminal.json) return terminal.result({ json: printable(written) as object, quiet: [], human: [] })
   if (content.length === 0 && structuredContent !== undefined)
-    return context.jsonLine(printable(textAt(written, 'structuredContent')))
+    return terminal.jsonLine(printable(textAt(written, 'structuredContent')))
   for (const part of content) {
     const text = textOf(part)
-    if (text === undefined) context.warn(`the result has a part of type ${part.type}; --json prints it`)
-    else await context.write(`${(context.isTerminal ? forTerminal(text) : text).replace(/\n$/, '')}\n`)
+    if (text === undefined) terminal.warn(`the result has a part of type ${part.type}; --json prints it`)
+    else await terminal.write(`${(terminal.isTerminal ? forTerminal(text) : text).replace(/\n$/, '')}\n`)
   }
 }
 

@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
 import { alertTables, objectsIn } from '../output/alerts.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall alerts list`: shows receivers, mutes and the latest deliveries. */
 export const alertsList = (command: Command) => {
   command.description('list the receivers of alerts, muted services and the latest deliveries')
-  return async (context: Context): Promise<undefined> => {
-    const answer = await context.progress('fetching the alerts', context.client().read('/v1/alerts?limit=20'))
+  return async ({ terminal, connection }: Invocation): Promise<undefined> => {
+    const answer = await terminal.progress('fetching the alerts', connection.client().read('/v1/alerts?limit=20'))
     const lines = alertTables(answer, Date.now())
-    context.result({
+    terminal.result({
       json: answer,
       quiet: objectsIn(answer.deliveries).map(({ id }) => String(id)),
       human: lines.length === 0 ? ['this node has no alert receivers; set alerts.webhook_url'] : lines,

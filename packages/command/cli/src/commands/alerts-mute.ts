@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { span } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { mutedId } from '../remote/find-service.ts'
 
 interface MuteOptions {
@@ -16,13 +16,13 @@ export const alertsMute = (command: Command) => {
     .argument('<service>', 'NAME, TEAM/NAME or id of the service, or of a watcher or a node')
     .requiredOption('--for <time>', 'duration, such as 30m or 2h; at most 30d', durationMs)
     .option('--reason <text>', 'shown with the mute')
-  return async (context: Context, service: string, options: MuteOptions): Promise<undefined> => {
-    const token = await adminToken(context, 'Muting')
-    const [client, seconds] = [adminClient(context, token), Math.ceil(options.for / 1_000)]
+  return async ({ terminal, connection }: Invocation, service: string, options: MuteOptions): Promise<undefined> => {
+    const token = await adminToken(connection, 'Muting')
+    const [client, seconds] = [adminClient(connection, token), Math.ceil(options.for / 1_000)]
     const id = await mutedId(client, service)
     const mute = { seconds, reason: options.reason ?? '' }
-    const answer = await context.change(`muted ${service}`, client.muteAlerts(id, mute, token))
-    context.result({
+    const answer = await terminal.change(`muted ${service}`, client.muteAlerts(id, mute, token))
+    terminal.result({
       json: answer,
       quiet: [String(answer.until)],
       human: [`${answer.name} is muted for ${span(seconds)}, until ${answer.until}`],

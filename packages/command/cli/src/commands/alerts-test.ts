@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { objectsIn, outcomeOf } from '../output/alerts.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 
 /** `rollcall alerts test`: makes a node send a message to its receivers. Fails if one does not accept it. */
@@ -11,12 +11,12 @@ export const alertsTest = (command: Command) => {
     '[receiver]',
     'name of one receiver (default: all)',
   )
-  return async (context: Context, receiver: string | undefined): Promise<number> => {
-    const token = await adminToken(context, 'Testing alerts')
-    const answer = await context.change('requested a test message', context.client().testAlerts(receiver, token))
+  return async ({ terminal, connection }: Invocation, receiver: string | undefined): Promise<number> => {
+    const token = await adminToken(connection, 'Testing alerts')
+    const answer = await terminal.change('requested a test message', connection.client().testAlerts(receiver, token))
     const deliveries = objectsIn(answer.deliveries)
     const rows = deliveries.map((one) => [String(one.receiver), String(one.node), outcomeOf(one)])
-    context.result({
+    terminal.result({
       json: answer,
       quiet: deliveries.map(({ state }) => String(state)),
       human: table(['RECEIVER', 'NODE', 'OUTCOME'], rows),

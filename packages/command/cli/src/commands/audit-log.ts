@@ -4,9 +4,10 @@ import { callInDetail, sentenceOf, sentenceOfCall } from '../audit/sentence.ts'
 import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
 import { lifetimeMs } from '../credentials/token-options.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { count } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 import {
   type CallPage,
   type ChangePage,
@@ -47,9 +48,9 @@ export const auditLog = (command: Command) => {
       .option('--since <time>', 'only changes newer than this, such as 2h or 7d', lifetimeMs)
       .option('--limit <n>', 'number of the latest changes to show, at most 1000', count, 100),
   )
-  return async (context: Context, options: Options): Promise<number> => {
+  return async ({ terminal, connection }: Invocation, options: Options): Promise<number> => {
     const { service, since, limit, caller, requestId } = options
-    await clusterKeyIfAny(context, options)
+    await clusterKeyIfAny(connection, options)
     const query = {
       ...(!options.summary && { limit: String(limit) }),
       ...(service !== undefined && { service }),
@@ -58,19 +59,19 @@ export const auditLog = (command: Command) => {
       ...(since !== undefined && { since_seconds: String(Math.ceil(since / 1_000)) }),
     }
     if (options.summary) {
-      const summary = await context.progress('asking all nodes', readCallSummary(context, query))
+      const summary = await terminal.progress('asking all nodes', readCallSummary(connection, query))
       const lines = summaryLines(summary)
-      context.result({ json: summary, quiet: lines, human: lines })
-      return reportMissing(context, summary, gapOfCalls)
+      terminal.result({ json: summary, quiet: lines, human: lines })
+      return reportMissing(terminal, summary, gapOfCalls)
     }
-    const page = await context.progress<CallPage | ChangePage>(
+    const page = await terminal.progress<CallPage | ChangePage>(
       'asking all nodes',
-      (options.calls ? readCalls : readChanges)(context, query),
+      (options.calls ? readCalls : readChanges)(connection, query),
     )
     const lines = 'calls' in page ? linesOf(page.calls, sentenceOfCall) : linesOf(page.changes, sentenceOf)
     // A mistyped name is no error, because the log also has services that are gone.
     const under = options.service === undefined ? '' : ` under the name ${options.service}`
-    context.result({
+    terminal.result({
       json: page,
       quiet: lines,
       human: 'calls' in page ? linesOf(page.calls, callInDetail) : lines,
@@ -82,17 +83,17 @@ export const auditLog = (command: Command) => {
           : []),
       ],
     })
-    return reportMissing(context, page, options.calls ? gapOfCalls : gapOfChanges)
+    return reportMissing(terminal, page, options.calls ? gapOfCalls : gapOfChanges)
   }
 }
 
 /** Returns the exit code. */
 const reportMissing = (
-  context: Context,
+  terminal: Terminal,
   { unanswered, gaps }: Pick<CallPage, 'unanswered' | 'gaps'>,
   inWords: typeof gapOfCalls,
 ): number => {
-  warnOfUnanswered(context, unanswered)
-  for (const gap of gaps) context.warn(inWords(gap))
+  warnOfUnanswered(terminal, unanswered)
+  for (const gap of gaps) terminal.warn(inWords(gap))
   return unanswered.length === 0 ? EXIT.ok : EXIT.unreachable
 }

@@ -3,9 +3,10 @@ import { type Command, InvalidArgumentError } from 'commander'
 import type { ChainResult } from '../audit/verify.ts'
 import type { Place, Witnesses } from '../audit/witnesses.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { gapOfChanges } from '../remote/changes.ts'
 import { howToName } from '../remote/cluster-views.ts'
 import { checkRegistries } from '../remote/registry.ts'
@@ -36,8 +37,8 @@ export const auditVerify = (command: Command) => {
     .option('--node <url>', 'URL of a node to verify (default: the registry); repeatable', collect)
     .option('--all-nodes', 'verify every node of the cluster')
     .option('--since <time>', 'accept a break before this time, such as a restore: 2027-01-31T12:00:00Z', parseTime)
-  return async (context: Context, options: Options): Promise<number> => {
-    const { urls } = context.registries
+  return async ({ terminal, connection }: Invocation, options: Options): Promise<number> => {
+    const { urls } = connection.registries
     const named = options.node === undefined ? [] : checkRegistries({ urls: options.node, source: '--node' }).urls
     if (options.allNodes === true && named.length > 0) {
       throw new UsageError('--node and --all-nodes cannot be combined.')
@@ -46,15 +47,15 @@ export const auditVerify = (command: Command) => {
     const { verifyNode } = await import('../audit/verify.ts')
     const { collectWitnesses } = await import('../audit/witnesses.ts')
     const trimmed = [...new Set([...named, ...urls])]
-    // The user has named the URLs of --node too, so they get the token, though not a login at other nodes. Announced ones do not.
+    // The user has named the URLs of --node too, so they get what --registry would. Announced ones get nothing.
     const clientOf = (some: readonly string[], limits = {}): RollcallClient => {
-      const isNamed = context.login === undefined && some.every((url) => trimmed.includes(url))
-      const options = context.clientOptions(isNamed ? urls : some)
-      return new RollcallClient({ ...options, ...limits, registries: some })
+      const isOfOption = some.every((url) => trimmed.includes(url)) && !some.every((url) => urls.includes(url))
+      const options = (isOfOption ? connection.at(some) : connection).clientOptions(some)
+      return new RollcallClient({ ...options, ...limits })
     }
-    const cluster = await context.progress(
+    const cluster = await terminal.progress(
       'collecting remembered heads',
-      collectWitnesses(clientOf, trimmed, (all) => howToName(context, all)),
+      collectWitnesses(clientOf, trimmed, (all) => howToName(connection, all)),
     )
     const chosen =
       options.allNodes === true ? cluster.places : placesOf(trimmed.slice(0, named.length || 1), cluster.places)
@@ -68,10 +69,10 @@ export const auditVerify = (command: Command) => {
         }),
       )
       const words = (): string => `verifying the chain of ${place.node}: ${followed} links`
-      const outcome = { ...place, ...(await context.progress(words, verified)) }
+      const outcome = { ...place, ...(await terminal.progress(words, verified)) }
       outcomes.push({ ...outcome, advice: adviceFor(outcome, cluster) })
     }
-    print(context, outcomes)
+    print(terminal, outcomes)
     return exitOf(outcomes)
   }
 }
@@ -111,16 +112,16 @@ const exitOf = (outcomes: readonly Outcome[]): number => {
   return outcomes.every(({ verdict }) => verdict !== undefined) ? EXIT.ok : EXIT.unreachable
 }
 
-const print = (context: Context, outcomes: readonly Outcome[]): void => {
+const print = (terminal: Terminal, outcomes: readonly Outcome[]): void => {
   const worst =
     outcomes.find((one) => one.verdict?.result === 'broken') ?? outcomes.find((one) => resultOf(one) !== 'ok')
-  const { style } = context
+  const { style } = terminal
   const gaps = [
     ...new Map(outcomes.flatMap(({ verdict }) => verdict?.gaps ?? []).map((gap) => [gap.node_id, gap])).values(),
   ]
   const painted = (result: string): string =>
     result === 'ok' ? style.green(result) : result === 'tail_unwitnessed' ? style.yellow(result) : style.red(result)
-  context.result({
+  terminal.result({
     json: {
       ok: worst === undefined,
       ...(worst === undefined ? { result: 'ok' } : brief(worst)),

@@ -5,7 +5,8 @@ import type { Command } from 'commander'
 import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
 import { withBackups } from '../local/backup-failure.ts'
 import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 interface Options extends DataOptions {
   readonly online?: boolean
@@ -24,34 +25,34 @@ export const backup = (command: Command) => {
       'back up the running node at --registry, without its key; needs a token with the scope backup or admin',
     )
     .option('--force', 'overwrite an existing file')
-  return async (context: Context, text: string, options: Options): Promise<undefined> => {
-    const file = context.path(text, 'the backup file')
+  return async ({ terminal, connection }: Invocation, text: string, options: Options): Promise<undefined> => {
+    const file = terminal.path(text, 'the backup file')
     const overwrite = { overwrite: options.force === true }
     const summary = await withBackups(async ({ makeBackup, saveBackup }) => {
       if (options.online !== true) {
-        const folder = await dataFolder(context, options)
-        return context.progress(`backing up ${folder}`, makeBackup(folder, file, overwrite))
+        const folder = await dataFolder(terminal, options)
+        return terminal.progress(`backing up ${folder}`, makeBackup(folder, file, overwrite))
       }
       const token = await adminToken(
-        context,
+        connection,
         'A backup of a running node',
         'an admin token, or one with the scope backup',
       )
-      const [registry = ''] = context.registries.urls
-      return context.progress(`backing up ${registry}`, saveBackup(bytesFrom(registry, token), file, overwrite))
+      const [registry = ''] = connection.registries.urls
+      return terminal.progress(`backing up ${registry}`, saveBackup(bytesFrom(registry, token), file, overwrite))
     })
-    context.changed(`saved the backup ${file}`)
-    print(context, file, summary)
+    terminal.changed(`saved the backup ${file}`)
+    print(terminal, file, summary)
   }
 }
 
-const print = (context: Context, file: string, { nodeId, madeAt, hasKey, rows, bytes }: BackupSummary): void => {
-  context.result({
+const print = (terminal: Terminal, file: string, { nodeId, madeAt, hasKey, rows, bytes }: BackupSummary): void => {
+  terminal.result({
     json: { file, node_id: nodeId, made_at: madeAt, has_key: hasKey, rows, bytes },
     quiet: [file],
     human: [`wrote ${file}: node ${nodeId}, ${rows} rows, ${bytes} bytes, ${hasKey ? 'with' : 'without'} its key`],
   })
-  if (hasKey) context.note('this file contains the private key of the node: store it securely')
+  if (hasKey) terminal.note('this file contains the private key of the node: store it securely')
 }
 
 /** @throws RollcallError if the node rejects the request or is unreachable. */

@@ -3,7 +3,7 @@ import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
 import { bannedIds, unknownSubjects, unmatchedOf } from '../remote/unknown-subjects.ts'
 
@@ -14,19 +14,32 @@ export const ban = (command: Command) => {
     `instances: ${ENTITY}; or ids of teams, keys and nodes`,
   )
   withStrictOption(command)
-  return async (context: Context, texts: readonly string[], options: DataOptions & StrictOptions): Promise<number> => {
-    await clusterKey(context, options)
-    const subjects = await findSubjects(context, texts)
-    const [{ unknown, unchecked }, banned] = await Promise.all([unknownSubjects(context, subjects), bannedIds(context)])
+  return async (
+    { terminal, connection }: Invocation,
+    texts: readonly string[],
+    options: DataOptions & StrictOptions,
+  ): Promise<number> => {
+    await clusterKey(connection, options)
+    const subjects = await findSubjects(terminal, connection, texts)
+    const [{ unknown, unchecked }, banned] = await Promise.all([
+      unknownSubjects(connection, subjects),
+      bannedIds(connection),
+    ])
     // A ban that is repeated, because too few nodes had confirmed it, has removed its subject already.
     const isNew = (id: string): boolean => !banned.includes(id)
     const unmatched = unmatchedOf({ unknown: unknown.filter(isNew), unchecked: unchecked.filter(isNew) })
-    const spread = await decideAll(context, options, { kind: 'ban', subjects }, (ids) => `stored the ban of ${ids}`)
+    const spread = await decideAll(
+      terminal,
+      connection,
+      options,
+      { kind: 'ban', subjects },
+      (ids) => `stored the ban of ${ids}`,
+    )
     const human = [
       ...(unmatched ? [`${unmatched.message}; the ban holds if it comes`] : []),
       ...subjects.map((id) => `${id} is banned`),
     ]
-    return reportRestriction(context, options, {
+    return reportRestriction(terminal, options, {
       json: { banned: subjects },
       quiet: subjects,
       human,

@@ -10,10 +10,11 @@ import { argumentsIn, readData } from '../call/data.ts'
 import { findTarget, isPath, urlOf } from '../call/target.ts'
 import { divideToolId } from '../call/tool-id.ts'
 import { mayOnlyCall } from '../credentials/own-token.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { findNamed, findService, type Named } from '../remote/find-service.ts'
 import { rulesOf } from '../remote/rules.ts'
 
@@ -49,25 +50,32 @@ export const call = (command: Command) => {
     .option('--cancel', 'with --task: cancel that task')
     .option('--direct', "call the server's own address, which no rule guards and no log shows")
     .option('--skip-check', 'call a tool that is not registered, or whose definition has changed')
-  return async (context: Context, first: string, what: string | undefined, options: Options): Promise<undefined> => {
-    const headers = parseHeaders(options.header ?? [], context.environment)
-    const data = options.data === undefined ? undefined : await readData(context, options.data)
+  return async (
+    { terminal, connection }: Invocation,
+    first: string,
+    what: string | undefined,
+    options: Options,
+  ): Promise<undefined> => {
+    const headers = parseHeaders(options.header ?? [], terminal.environment)
+    const data = options.data === undefined ? undefined : await readData(terminal, options.data)
     const toolCallOf = (name: string): ToolCall => {
       if (options.method !== undefined) throw new UsageError('--method needs a path, which begins with /')
       return { name, arguments: argumentsIn(data), skipsCheck: options.skipCheck === true }
     }
     const given = what === undefined || isPath(what) ? undefined : toolCallOf(what)
-    const [lookUp] = await Promise.allSettled([calleeOf(context, first, what)])
+    const [lookUp] = await Promise.allSettled([calleeOf(terminal, connection, first, what)])
     if (lookUp.status === 'rejected') {
-      if (options.direct || !(await mayOnlyCall(context, lookUp.reason))) throw lookUp.reason
+      if (options.direct || !(await mayOnlyCall(connection, lookUp.reason))) throw lookUp.reason
       const { callOwnTool } = await import('../call/own-tools.ts')
       const own = { first, what, data, task: options.task, cancel: options.cancel }
-      return void (await cancelable(context, options.timeout, (signal) => callOwnTool(context, own, signal)))
+      return void (await cancelable(terminal, options.timeout, (signal) =>
+        callOwnTool(terminal, connection, own, signal),
+      ))
     }
     const { named, text, tool } = lookUp.value
     const toolCall = tool === undefined ? given : toolCallOf(tool)
     const isForNode = (toolCall ?? options.task) !== undefined && !options.direct
-    const service = (isForNode ? await callableTwinOf(context, named) : undefined) ?? named.service
+    const service = (isForNode ? await callableTwinOf(terminal, connection, named) : undefined) ?? named.service
     // Stopped instances count only if none runs, so that an owner can take an offer back.
     const offers = routableOrAll(service?.instances ?? [])
       .map(({ callable }) => callable)
@@ -84,11 +92,12 @@ export const call = (command: Command) => {
     if (task !== undefined && !isForAgent) throw new UsageError('--task needs a callable agent, and no path')
     if ((toolCall ?? task) !== undefined && service !== undefined && offers.length > 0 && !options.direct) {
       if (options.header !== undefined || options.skipCheck)
-        context.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
-      return void (await cancelable(context, options.timeout, async (signal) => {
+        terminal.warn(`--header and --skip-check have no effect: the watcher of ${service.name} makes the call`)
+      return void (await cancelable(terminal, options.timeout, async (signal) => {
         if (toolCall !== undefined && !isForAgent)
           return (await import('../call/through-node.ts')).callThroughNode(
-            context,
+            terminal,
+            connection,
             service.service_id,
             toolCall,
             signal,
@@ -97,20 +106,20 @@ export const call = (command: Command) => {
         const agent = {
           service: service.service_id,
           title: service.title ?? text,
-          skills: await skillsOf(context, service),
+          skills: await skillsOf(connection, service),
         }
-        return (await import('../call/call-agent.ts')).callAgent(context, agent, asked, signal)
+        return (await import('../call/call-agent.ts')).callAgent(terminal, connection, agent, asked, signal)
       }))
     }
-    if (isForAgent) context.note('without a message, this is a plain HTTP request; to give the agent a task, add one')
+    if (isForAgent) terminal.note('without a message, this is a plain HTTP request; to give the agent a task, add one')
     if (toolCall !== undefined && service?.instances.some(speaksA2a))
-      context.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
-    const target = await findTarget(context, named, text)
-    if (!options.direct && !target.isRelayed) await refuseIfRuled(context, named)
+      terminal.warn(`${service.name} is an A2A agent, and takes a message only once its team has made it callable`)
+    const target = await findTarget(terminal, connection, named, text)
+    if (!options.direct && !target.isRelayed) await refuseIfRuled(terminal, connection, named)
     if (toolCall !== undefined && !target.isRelayed)
-      context.note(`calling ${target.name} directly at its own address, so no node checks or logs this call`)
-    await cancelable(context, options.timeout, async (signal) => {
-      const begun = { context, target, headers, signal }
+      terminal.note(`calling ${target.name} directly at its own address, so no node checks or logs this call`)
+    await cancelable(terminal, options.timeout, async (signal) => {
+      const begun = { terminal, connection, target, headers, signal }
       if (toolCall !== undefined) return (await import('../call/call-tool.ts')).callTool(begun, toolCall)
       const url = what === undefined ? target.url : urlOf(target, what)
       return (await import('../call/call-path.ts')).callPath(
@@ -123,19 +132,23 @@ export const call = (command: Command) => {
   }
 }
 
-const skillsOf = async (context: Context, { instances }: ServiceDetail): Promise<readonly string[]> => {
-  const { tools } = await context.client().read(`/v1/tools/${routableOrAll(instances)[0]?.entity_id}`)
+const skillsOf = async (connection: Connection, { instances }: ServiceDetail): Promise<readonly string[]> => {
+  const { tools } = await connection.client().read(`/v1/tools/${routableOrAll(instances)[0]?.entity_id}`)
   return (Array.isArray(tools) ? tools : []).filter(isJsonObject).map(({ name }) => String(name))
 }
 
 /** An agent that has registered itself first holds the bare name, and its watcher offers it as another service. */
-const callableTwinOf = async (context: Context, { id, service }: Named): Promise<ServiceDetail | undefined> => {
+const callableTwinOf = async (
+  terminal: Terminal,
+  connection: Connection,
+  { id, service }: Named,
+): Promise<ServiceDetail | undefined> => {
   if (id === undefined || service?.instances.some(({ callable, transport }) => callable || transport)) return undefined
-  const twin = await context
+  const twin = await connection
     .client()
     .read(`/v1/calls/stand-in?id=${id}`)
     .catch((error: unknown) => (error instanceof RollcallError ? undefined : Promise.reject(error)))
-  return typeof twin?.service_id === 'string' ? findService(context, twin.service_id) : undefined
+  return typeof twin?.service_id === 'string' ? findService(terminal, connection, twin.service_id) : undefined
 }
 
 /** For `A:B` with a second argument, this is the code whenever no service has the whole name. */
@@ -144,32 +157,33 @@ const notFound = (message: string): CommandError =>
 
 /** A whole name or id wins over its reading as `SERVICE:TOOL`. Only the skill of an agent can have a message after it. */
 const calleeOf = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   first: string,
   what: string | undefined,
 ): Promise<{ readonly named: Named; readonly text: string; readonly tool?: string }> => {
   try {
-    return { named: await findNamed(context, first), text: first }
+    return { named: await findNamed(terminal, connection, first), text: first }
   } catch (failure) {
     if ((what !== undefined && isPath(what)) || !first.includes(':')) throw failure
-    const { service, tool } = await divideToolId(context, first, failure).catch((error: unknown) => {
+    const { service, tool } = await divideToolId(connection, first, failure).catch((error: unknown) => {
       if (what === undefined) throw error
       throw error instanceof RollcallError && error.code === 'tool_not_found' ? notFound(error.message) : failure
     })
-    return { named: await findNamed(context, service), text: service, tool }
+    return { named: await findNamed(terminal, connection, service), text: service, tool }
   }
 }
 
 /** Somebody whom a rule refuses should not get around it by accident, as when an owner takes an offer back. */
-const refuseIfRuled = async (context: Context, { id, service }: Named): Promise<void> => {
-  const client = context.client()
+const refuseIfRuled = async (terminal: Terminal, connection: Connection, { id, service }: Named): Promise<void> => {
+  const client = connection.client()
   const entity =
     service === undefined && id !== undefined ? await client.get(id).catch(() => ({}) as Partial<Entity>) : undefined
   const owner = service?.developer_id ?? entity?.developer_id
   if (!owner) return
   // A direct call needs no node, so a busy one must not stop it.
   const rules = await rulesOf(client, service?.service_id ?? `${owner}/${entity?.name}`).catch(
-    (error: Error): undefined => void context.warn(`could not read whether the service has rules: ${error.message}`),
+    (error: Error): undefined => void terminal.warn(`could not read whether the service has rules: ${error.message}`),
   )
   if (rules === undefined || !(rules.only_allowed || rules.only_watchers || rules.rules.length > 0)) return
   throw new CommandError({
@@ -192,7 +206,7 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
 /** Ends the work in order after the timeout or a signal, so that an MCP session is closed. */
 const cancelable = async (
-  context: Context,
+  terminal: Terminal,
   timeoutMs: number | undefined,
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> => {
@@ -207,7 +221,7 @@ const cancelable = async (
   })
   try {
     await work(ending.signal)
-    context.changed('made the call')
+    terminal.changed('made the call')
   } finally {
     clearTimeout(timer)
     ignoreSignals()

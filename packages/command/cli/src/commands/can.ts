@@ -2,22 +2,27 @@ import type { CanJson } from '@rollcall/answers'
 import type { Command } from 'commander'
 import { ruleInWords } from '../output/rules.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 
 /** `rollcall can`: says whether a call would be allowed, and which rule decides. It calls nothing. */
-export const can = (command: Command): ((context: Context, first: string, second?: string) => Promise<number>) => {
+export const can = (
+  command: Command,
+): ((invocation: Invocation, first: string, second?: string) => Promise<number>) => {
   command
     .description('say whether a team may call a tool, and which rule decides; exits with 1 if it may not')
     .usage('[options] [team] <tool>')
     .argument('<team>', 'name of a team, or callers for a token without one; leave it out to ask about your own token')
     .argument('[tool]', 'TEAM/NAME:TOOL, or TEAM/NAME for any use of the service')
-  return async (context, first, second) => {
+  return async ({ terminal, connection }, first, second) => {
     const query = new URLSearchParams(second === undefined ? { target: first } : { caller: first, target: second })
-    const answer = (await context.progress('asking', context.client().read(`/v1/can?${query}`))) as unknown as CanJson
+    const answer = (await terminal.progress(
+      'asking',
+      connection.client().read(`/v1/can?${query}`),
+    )) as unknown as CanJson
     const { allowed, target, reason, rule, guards, obstacle = '', remedy = '' } = answer
     const who = second === undefined ? 'you' : answer.caller
-    context.result({
+    terminal.result({
       json: answer,
       quiet: [allowed ? 'yes' : 'no'],
       human: [

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { withDataOptions } from '../local/data-folder.ts'
 import type { ApplyOptions } from '../policy/apply.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall cluster apply`: makes a policy file true at all nodes, without a restart. */
 export const clusterApply = (command: Command) => {
@@ -20,6 +20,6 @@ export const clusterApply = (command: Command) => {
     .option('--yes', 'do not ask at a terminal, and agree to changes that widen access or cannot be undone')
     .option('--strict', 'the default: fail unless a majority of the full nodes has the policy')
     .option('--no-strict', 'exit with 0 however few nodes answer')
-  return async (context: Context, path: string, options: ApplyOptions): Promise<number> =>
-    (await import('../policy/apply.ts')).applyPolicy(context, path, options)
+  return async ({ terminal, connection }: Invocation, path: string, options: ApplyOptions): Promise<number> =>
+    (await import('../policy/apply.ts')).applyPolicy(terminal, connection, path, options)
 }

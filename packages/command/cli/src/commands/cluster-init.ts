@@ -5,9 +5,10 @@ import { InvalidArgumentError } from 'commander'
 import { namesKey, withClusterKey } from '../credentials/cluster-key.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { MACHINES_FILE, MESH_PORT, readMachines } from '../machines/machines-file.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 interface Options extends DataOptions {
   readonly node?: readonly HostPort[]
@@ -45,7 +46,7 @@ const parseImage = (text: string): string => {
 /** `rollcall cluster init`: admits nodes before their start. It can be repeated while they run. */
 export const clusterInit = (
   command: Command,
-): ((context: Context, folders: readonly string[], options: Options) => Promise<undefined>) => {
+): ((invocation: Invocation, folders: readonly string[], options: Options) => Promise<undefined>) => {
   command
     .description(
       'write all that a cluster needs into a folder, with a Compose project for each machine; repeat it to add a machine or to upgrade',
@@ -75,12 +76,12 @@ export const clusterInit = (
       'after the loss of all nodes: make new ones, of which the first begins with this backup',
     )
   withDataOptions(command.option('--yes', 'with --restore: confirm that the machines in the folder are lost'))
-  return async (context, folders, options) => {
+  return async ({ terminal, connection }, folders, options) => {
     const [first = ''] = folders
-    const folder = context.path(first, 'the folder')
+    const folder = terminal.path(first, 'the folder')
     const { node, tls, ca, image, restore } = options
     if ((node ?? tls ?? ca ?? image ?? restore) === undefined && readMachines(folder) === undefined)
-      return admitFolders(context, folders, options)
+      return admitFolders(terminal, connection, folders, options)
     if (folders.length > 1 || (options.data ?? options.config ?? options.set) !== undefined)
       throw new UsageError(
         'the folder of a cluster has its own key, so name only that folder, and each machine with its own --node.',
@@ -90,34 +91,39 @@ export const clusterInit = (
       import('../machines/next-steps.ts'),
       import('../machines/tls.ts'),
     ])
-    const written = await writeFolder(context, folder, {
+    const written = await writeFolder(terminal, folder, {
       named: node,
       yes: options.yes,
       image,
-      tls: tls?.map((value) => (isFileOfTls(value) ? context.path(value, '--tls') : value)),
-      ca: ca && context.path(ca, '--ca'),
-      restore: restore && context.path(restore, '--restore'),
+      tls: tls?.map((value) => (isFileOfTls(value) ? terminal.path(value, '--tls') : value)),
+      ca: ca && terminal.path(ca, '--ca'),
+      restore: restore && terminal.path(restore, '--restore'),
     })
-    context.result(folderViews(context, folder, written))
+    terminal.result(folderViews(connection, folder, written))
   }
 }
 
 /** What an init container does, so that its node runs without the cluster key. */
-const admitFolders = async (context: Context, folders: readonly string[], options: DataOptions): Promise<undefined> => {
+const admitFolders = async (
+  terminal: Terminal,
+  connection: Connection,
+  folders: readonly string[],
+  options: DataOptions,
+): Promise<undefined> => {
   // A mistyped or moved folder of a cluster must not become a node.
-  if (!namesKey(context, options))
+  if (!namesKey(connection, options))
     throw new UsageError(
       `${folders[0]} has no ${MACHINES_FILE}. For a new cluster, name each machine with --node. To admit data directories, name the folder of the key with --data.`,
     )
-  const dataDirs = folders.map((folder) => context.path(folder, 'data directory'))
-  const warn = (text: string): void => context.warn(text)
-  const log = { debug: () => undefined, info: (text: string) => context.note(text), warn, error: warn }
-  const { key, keyFile, nodes } = await withClusterKey(context, options, (config, { setUpNodes }) =>
-    setUpNodes({ config, nowMs: context.nowMs(), log }, dataDirs),
+  const dataDirs = folders.map((folder) => terminal.path(folder, 'data directory'))
+  const warn = (text: string): void => terminal.warn(text)
+  const log = { debug: () => undefined, info: (text: string) => terminal.note(text), warn, error: warn }
+  const { key, keyFile, nodes } = await withClusterKey(connection, options, (config, { setUpNodes }) =>
+    setUpNodes({ config, nowMs: Date.now(), log }, dataDirs),
   )
-  if (key === 'created') context.changed(`created the key ${keyFile}`)
-  for (const { dataDir, isAdmitted } of nodes) if (isAdmitted) context.changed(`admitted ${dataDir}`)
-  context.result({
+  if (key === 'created') terminal.changed(`created the key ${keyFile}`)
+  for (const { dataDir, isAdmitted } of nodes) if (isAdmitted) terminal.changed(`admitted ${dataDir}`)
+  terminal.result({
     json: {
       key,
       nodes: nodes.map((one) => ({
@@ -133,9 +139,9 @@ const admitFolders = async (context: Context, folders: readonly string[], option
       ...nodes.map(lineOf),
     ],
   })
-  if (key === 'missing') context.note(`there is no cluster key at ${keyFile}, and these nodes need none`)
+  if (key === 'missing') terminal.note(`there is no cluster key at ${keyFile}, and these nodes need none`)
   if (key === 'retired')
-    context.warn(`the cluster key in ${keyFile} was replaced; delete the file, or put the new key there`)
+    terminal.warn(`the cluster key in ${keyFile} was replaced; delete the file, or put the new key there`)
 }
 
 const lineOf = ({ dataDir, isAdmitted, gotHandover }: SetUpNode): string =>

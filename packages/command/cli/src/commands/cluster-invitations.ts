@@ -5,19 +5,19 @@ import { invitationsOfKey, withKeyOrToken } from '../credentials/cluster-key.ts'
 import { withOwnKey } from '../credentials/cluster-tokens.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { readControl } from '../rekey/read-control.ts'
 
 /** `rollcall cluster invitations`: lists the invitations with which somebody could still join. */
 export const clusterInvitations = (
   command: Command,
-): ((context: Context, options: DataOptions) => Promise<undefined>) => {
+): ((invocation: Invocation, options: DataOptions) => Promise<undefined>) => {
   withDataOptions(command.description('list the invitations that are valid, and that no member of the cluster uses'))
-  return async (context, options) => {
-    const { folder, listed } = await invitationsOfKey(context, options)
-    const control = await withKeyOrToken(context, options, {
-      withKey: () => withOwnKey(readControl(context.client())),
-      withToken: async () => readControl(adminClient(context, await adminToken(context, 'Listing invitations'))),
+  return async ({ terminal, connection }, options) => {
+    const { folder, listed } = await invitationsOfKey(connection, options)
+    const control = await withKeyOrToken(connection, options, {
+      withKey: () => withOwnKey(readControl(connection.client())),
+      withToken: async () => readControl(adminClient(connection, await adminToken(connection, 'Listing invitations'))),
     })
     const { Decisions } = await import('@rollcall/core')
     const decisions = new Decisions()
@@ -32,7 +32,7 @@ export const clusterInvitations = (
         !control.nodes.some(({ id }) => id === nodeId),
     )
     const rows = unused.map(({ nodeId, createdAt, note }) => [nodeId, createdAt, note])
-    context.result({
+    terminal.result({
       json: unused.map(({ nodeId, createdAt, note }) => ({ node_id: nodeId, created_at: createdAt, note })),
       quiet: unused.map(({ nodeId }) => nodeId),
       human:

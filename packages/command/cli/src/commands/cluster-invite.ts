@@ -5,7 +5,7 @@ import { withClusterKey } from '../credentials/cluster-key.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { readMachines } from '../machines/machines-file.ts'
 import { withVariables } from '../output/shell-quote.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 
@@ -24,11 +24,15 @@ export const clusterInvite = (command: Command) => {
       collect,
     )
     .option('--note <text>', 'whom it is for; `cluster invitations` shows it until the node has joined', '')
-  return async (context: Context, nodeId: string | undefined, options: Options): Promise<undefined> => {
+  return async (
+    { terminal, connection }: Invocation,
+    nodeId: string | undefined,
+    options: Options,
+  ): Promise<undefined> => {
     const id = nodeId === undefined ? undefined : parseNodeId(nodeId)
     if (nodeId !== undefined && id === undefined) throw new UsageError(`invalid node id ${nodeId}: expected 12D3KooW…`)
     const invited = await withClusterKey(
-      context,
+      connection,
       options,
       async (given, { clusterKeyFile, invite, listInvitation, parseMultiaddr, withActualListen }) => {
         const isChosen = options.set?.some((one) => /^\s*mesh\.listen\s*=/.test(one))
@@ -37,28 +41,28 @@ export const clusterInvite = (command: Command) => {
         const folder = dirname(clusterKeyFile(config).path)
         const hosts = options.address ?? readMachines(folder)?.machines.map(({ host }) => host)
         const addresses = hosts?.map((address) => reachable(parseMultiaddr(address, Number(port))))
-        const nowMs = context.nowMs()
+        const nowMs = Date.now()
         const made = await invite(config, { ...(id && { nodeId: id }), ...(addresses && { addresses }), nowMs })
         // Kubernetes mounts the key read-only.
         await listInvitation(folder, { ...made, nowMs, note: options.note }).catch(({ message }: Error) =>
-          context.warn(`\`cluster invitations\` will not list this one, so note its id ${made.nodeId}: ${message}`),
+          terminal.warn(`\`cluster invitations\` will not list this one, so note its id ${made.nodeId}: ${message}`),
         )
         return made
       },
     )
-    await context.secret({
+    await terminal.secret({
       json: { node_id: invited.nodeId, invitation: invited.invitation, addresses: invited.addresses },
       quiet: [invited.invitation],
       human: [invited.invitation],
     })
-    context.note(
+    terminal.note(
       `start the new node with: ${withVariables({ ROLLCALL_JOIN: 'INVITATION' }, 'rollcall node start --address ITS-HOST-NAME')}`,
     )
-    context.note(
+    terminal.note(
       'it follows the policy of `rollcall cluster apply`; without one, give it the settings of the other nodes with --config',
     )
-    context.note(`it connects to ${invited.addresses.join(' or ')}; pass --address if that is unreachable from there`)
-    if (id === undefined) context.note('the invitation contains the private key of the new node: keep it secret')
+    terminal.note(`it connects to ${invited.addresses.join(' or ')}; pass --address if that is unreachable from there`)
+    if (id === undefined) terminal.note('the invitation contains the private key of the new node: keep it secret')
   }
 }
 

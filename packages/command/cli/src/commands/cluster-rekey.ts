@@ -11,9 +11,10 @@ import { withOwnKey } from '../credentials/cluster-tokens.ts'
 import { tokensIn } from '../credentials/token-text.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { type Machine, readMachines, shortPath } from '../machines/machines-file.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect, words } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { readControl } from '../rekey/read-control.ts'
 import { instanceLines, itemLines, ownTokenLines, timeOf } from '../rekey/review-lines.ts'
 import { type ChangePage, readChanges, warnOfUnanswered } from '../remote/changes.ts'
@@ -32,7 +33,7 @@ const TIMEOUT_MS = 300_000
 const RECENT_DAYS = 7
 
 /** `rollcall cluster rekey`: shows what a new cluster key keeps, and writes that key and its handover. It changes no node. */
-export const clusterRekey = (command: Command): ((context: Context, options: Options) => Promise<undefined>) => {
+export const clusterRekey = (command: Command): ((invocation: Invocation, options: Options) => Promise<undefined>) => {
   withDataOptions(command.description('replace the cluster key; needs the old key, or else the token of an admin'))
     .option(
       '--out <dir>',
@@ -54,18 +55,18 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
     )
     .option('--team-tokens <file>', 'if the old key is lost: whole tokens of the teams, which contain their keys')
     .option('--all', 'show every line of the review')
-  return async (context, options) => {
+  return async ({ terminal, connection }, options) => {
     const node = await import('@rollcall/node')
-    const teamTokens = readTeamTokens(context, options.teamTokens)
-    const { control, recent, oldKey } = await context.progress('reviewing', readCluster(context, options))
+    const teamTokens = readTeamTokens(terminal, options.teamTokens)
+    const { control, recent, oldKey } = await terminal.progress('reviewing', readCluster(terminal, connection, options))
     const choices = { without: (options.without ?? []).flatMap(words), keep: (options.keep ?? []).flatMap(words) }
-    const review = node.reviewOf(control, { ...choices, isStolen: options.stolen === true }, context.nowMs())
+    const review = node.reviewOf(control, { ...choices, isStolen: options.stolen === true }, Date.now())
     requireSound(review)
     const { seeds, missing } = node.findTeamSeeds(review, (team) => [
       ...(oldKey ? [oldKey.teamSeed(team)] : []),
       ...teamTokens,
     ])
-    const folder = options.out === undefined ? undefined : context.path(options.out, '--out')
+    const folder = options.out === undefined ? undefined : terminal.path(options.out, '--out')
     const isOfMachines = folder !== undefined && readMachines(folder) !== undefined
     const paths =
       folder === undefined
@@ -77,17 +78,17 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
         `the new key would lack the keys of ${missing.join(', ')}; put the cluster key back at ${paths?.key}. If it is lost, pass a file with a whole token of each team as --team-tokens.`,
       )
     if (folder !== undefined && paths !== undefined) {
-      const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: context.nowMs() })
-      if (isOfMachines) steps = await updateMachines(context, folder, made.key, { review, options })
+      const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: Date.now() })
+      if (isOfMachines) steps = await updateMachines(terminal, connection, folder, made.key, { review, options })
       else {
         await writeFiles(folder, paths, made)
-        context.changed(`saved a new key and its handover in ${folder}`)
+        terminal.changed(`saved a new key and its handover in ${folder}`)
         steps = stepsFor(paths, options)
       }
     }
     const files = paths && (isOfMachines ? { key: paths.key } : paths)
     const showsAll = options.all === true
-    context.result({
+    terminal.result({
       json: {
         items: review.items.map(({ kind, id, text, arrivedAtMs, isKept }) => ({
           kind,
@@ -116,10 +117,10 @@ export const clusterRekey = (command: Command): ((context: Context, options: Opt
       ],
     })
     for (const doubt of control.doubts)
-      context.warn(`the cluster is not in order, so the review may lack something: ${doubt}`)
-    warnOfUnanswered(context, recent.unanswered)
+      terminal.warn(`the cluster is not in order, so the review may lack something: ${doubt}`)
+    warnOfUnanswered(terminal, recent.unanswered)
     if (missing.length > 0)
-      context.warn(
+      terminal.warn(
         `the key of ${missing.join(', ')} is unknown, so new tokens of those teams could not create services; pass a file with a whole token of each as --team-tokens`,
       )
   }
@@ -131,31 +132,31 @@ interface Read {
   readonly oldKey?: ClusterKey
 }
 
-const readCluster = (context: Context, options: Options): Promise<Read> => {
+const readCluster = (terminal: Terminal, connection: Connection, options: Options): Promise<Read> => {
   const read = async (token?: string): Promise<Read> => {
     const control = await readControl(
-      context.clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS, token }),
+      connection.clientOf(connection.registries.urls, undefined, { timeoutMs: TIMEOUT_MS, token }),
     )
     const query = { since_seconds: String(RECENT_DAYS * 86_400), limit: '1000' }
-    const page = await readChanges(context, query, token).catch((error: unknown): ChangePage => {
+    const page = await readChanges(connection, query, token).catch((error: unknown): ChangePage => {
       if (!(error instanceof RollcallError)) throw error
-      context.warn(`cannot list the recent instances: ${error.message}`)
+      terminal.warn(`cannot list the recent instances: ${error.message}`)
       return { changes: [], has_more: true, unanswered: [], gaps: [] }
     })
     return { control, recent: { ...page, changes: page.changes.filter(({ action }) => action === 'register') } }
   }
-  return withKeyOrToken(context, options, {
-    withKey: async () => ({ ...(await withOwnKey(read())), oldKey: await clusterKey(context, options) }),
-    withToken: async () => read(await adminToken(context, 'The review')),
+  return withKeyOrToken(connection, options, {
+    withKey: async () => ({ ...(await withOwnKey(read())), oldKey: await clusterKey(connection, options) }),
+    withToken: async () => read(await adminToken(connection, 'The review')),
   })
 }
 
 /** Returns the private keys in the tokens. */
-const readTeamTokens = (context: Context, file: string | undefined): readonly Uint8Array[] => {
+const readTeamTokens = (terminal: Terminal, file: string | undefined): readonly Uint8Array[] => {
   if (file === undefined) return []
   let text: string
   try {
-    text = tokenTextOf(context.path(file, '--team-tokens'))
+    text = tokenTextOf(terminal.path(file, '--team-tokens'))
   } catch (error) {
     throw new UsageError(`cannot read --team-tokens: ${error instanceof Error ? error.message : error}`)
   }
@@ -202,7 +203,8 @@ const untilRestarts = (isStolen: boolean | undefined): string =>
 
 /** The folder's invitations are of the old key, so the run of `cluster init` that follows gives each machine a new one. */
 const updateMachines = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   folder: string,
   key: string,
   { review, options }: { readonly review: Review; readonly options: Options },
@@ -213,10 +215,10 @@ const updateMachines = async (
     import('../machines/next-steps.ts'),
   ])
   const path = await replaceKey(folder, key, review.clusterKey)
-  context.changed(`replaced ${path}`)
-  context.ifUnfinished(`Run \`rollcall cluster init ${folder}\` to write the rest.`)
-  const written = await writeFolder(context, folder, {})
-  const { human } = folderViews(context, folder, written)
+  terminal.changed(`replaced ${path}`)
+  terminal.ifUnfinished(`Run \`rollcall cluster init ${folder}\` to write the rest.`)
+  const written = await writeFolder(terminal, folder, {})
+  const { human } = folderViews(connection, folder, written)
   return [
     `Replaced ${path} and the admin's token. Keep a copy of the new key. No node has changed yet.`,
     untilRestarts(options.stolen),

@@ -6,7 +6,7 @@ import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { readMachines, shortPath, urlOf } from '../machines/machines-file.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { shellQuote } from '../output/shell-quote.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { findNode, NODE } from '../remote/find-node.ts'
 import { unknownSubjects, unmatchedOf } from '../remote/unknown-subjects.ts'
@@ -21,24 +21,28 @@ export const clusterRemove = (command: Command) => {
     NODE,
   )
   withStrictOption(command)
-  return async (context: Context, text: string, options: DataOptions & StrictOptions): Promise<number> => {
-    await clusterKey(context, options)
-    const { folder, listed } = await invitationsOfKey(context, options)
+  return async (
+    { terminal, connection }: Invocation,
+    text: string,
+    options: DataOptions & StrictOptions,
+  ): Promise<number> => {
+    await clusterKey(connection, options)
+    const { folder, listed } = await invitationsOfKey(connection, options)
     const invited = listed.map(({ nodeId }) => nodeId)
     const machines = readMachines(folder)?.machines ?? []
     const id =
       machines.find(({ name, host }) => [name, host].includes(text.toLowerCase()))?.nodeId ??
-      (await findNode(context, text))
+      (await findNode(terminal, connection, text))
     const machine = machines.find(({ nodeId }) => nodeId === id)
     if (machine !== undefined && machines.length === 1)
       throw new UsageError(
         `${machine.name} is the only machine, and has the only copy of the data. Add another first, or if it is lost, use \`rollcall cluster init --restore\`.`,
       )
-    const strangers = await unknownSubjects(context, [id])
+    const strangers = await unknownSubjects(connection, [id])
     const isUnused = invited.includes(id) && strangers.unknown.length > 0
     const unmatched = invited.includes(id) ? undefined : unmatchedOf(strangers)
     const done = (): string => `stored the removal of ${text}`
-    const spread = await decideAll(context, options, { kind: 'remove', subjects: [id] }, done).catch(
+    const spread = await decideAll(terminal, connection, options, { kind: 'remove', subjects: [id] }, done).catch(
       (error: unknown) => {
         if (machine === undefined || !(error instanceof RollcallError) || error.code !== 'unreachable') throw error
         const remedy = `A removal needs a node that runs. If no machine has ever started, delete ${folder}, and begin again.`
@@ -46,12 +50,12 @@ export const clusterRemove = (command: Command) => {
       },
     )
     if (machine !== undefined)
-      await (await import('../machines/change-folder.ts')).dropMachine(context, folder, machine)
+      await (await import('../machines/change-folder.ts')).dropMachine(terminal, folder, machine)
     const removed = isUnused ? `withdrew the invitation of ${id}` : `removed ${id} from the cluster`
     const again = machine
       ? `stop it there with \`docker compose down\`, and run \`rollcall cluster init ${shellQuote(shortPath(folder))}\`; to replace it, add --node ${new URL(urlOf(machine)).host}`
       : `to admit it again: rollcall cluster invite ${id}${options.data ? ` --data ${options.data}` : ''}`
-    return reportRestriction(context, options, {
+    return reportRestriction(terminal, options, {
       unmatched,
       spread,
       json: { removed: [id] },

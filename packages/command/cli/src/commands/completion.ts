@@ -3,7 +3,7 @@ import { bashCompletion } from '../completion/bash.ts'
 import { commandLevels } from '../completion/command-levels.ts'
 import { fishCompletion } from '../completion/fish.ts'
 import { zshCompletion } from '../completion/zsh.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { describeCommand } from '../program/describe.ts'
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion }
@@ -14,10 +14,10 @@ export const completion = (command: Command) => {
   command
     .description('print the completion script for a shell')
     .addArgument(new Argument('<shell>', 'name of the shell').choices(Object.keys(SHELLS)))
-  return async (context: Context, shell: Shell): Promise<undefined> => {
+  return async ({ terminal }: Invocation, shell: Shell): Promise<undefined> => {
     const program = command.parent ?? command
     const script = SHELLS[shell](commandLevels(describeCommand(program)))
     const lines = script.trimEnd().split('\n')
-    context.result({ json: { shell, script }, quiet: lines, human: lines })
+    terminal.result({ json: { shell, script }, quiet: lines, human: lines })
   }
 }

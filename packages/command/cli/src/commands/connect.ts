@@ -26,8 +26,9 @@ import { mayOnlyCall } from '../credentials/own-token.ts'
 import { toolsOption } from '../credentials/token-options.ts'
 import { loginFileOf, readLogins } from '../login/login-file.ts'
 import { fullNameOf, SERVICE_ARGUMENT } from '../output/service.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '../remote/editor-url.ts'
 
 interface Options {
@@ -53,7 +54,7 @@ export const connect = (command: Command) => {
     )
     .option('--file <path>', 'with --write: change this file of the editor, such as that of a profile')
   return async (
-    given: Context,
+    { terminal, connection: given }: Invocation,
     editor: EditorName,
     names: readonly string[],
     { write, file, tools }: Options,
@@ -63,21 +64,29 @@ export const connect = (command: Command) => {
     if (file !== undefined && !write) throw new UsageError('--file needs --write.')
     const selection = tools && formatSelection(tools)
     given.forgoAdminToken()
-    const context = write ? atLastLogin(given) : given
-    const access = await accessOf(context)
-    const node = context.client().registry
-    await checkNode(context, node)
-    const services = named(await Promise.all(names.map((name) => findOffered(context, name, access))))
-    const selected = selection && (await context.progress('checking the selection', checkSelection(context, selection)))
-    if (selected) context.note(`The selection has these tools now: ${selected.join(', ')}`)
-    if (write) return addEntries(context, installationOf(context, editor, file), wantedOf(services, selection), access)
+    const connection = write ? atLastLogin(terminal, given) : given
+    const access = await accessOf(terminal, connection)
+    const node = connection.client().registry
+    await checkNode(terminal, connection, node)
+    const services = named(await Promise.all(names.map((name) => findOffered(terminal, connection, name, access))))
+    const selected =
+      selection && (await terminal.progress('checking the selection', checkSelection(terminal, connection, selection)))
+    if (selected) terminal.note(`The selection has these tools now: ${selected.join(', ')}`)
+    if (write)
+      return addEntries(
+        terminal,
+        connection,
+        installationOf(terminal, editor, file),
+        wantedOf(services, selection),
+        access,
+      )
     const servers: readonly EditorServer[] =
       services.length === 0
         ? [{ name: 'rollcall', url: mcpUrlOf(node, selection) }]
         : services.map(({ entry, team, name }) => ({ name: entry, url: serviceUrlOf(node, team, name) }))
     const lines = fileLines(editor, servers, access)
-    const notes = [...entryNotes(editor, servers[0]?.name ?? '', access), ...tokenNotes(context, access), WITH_WRITE]
-    context.result({
+    const notes = [...entryNotes(editor, servers[0]?.name ?? '', access), ...tokenNotes(connection, access), WITH_WRITE]
+    terminal.result({
       json: { editor, file: EDITORS[editor].file, servers, text: `${lines.join('\n')}\n`, notes },
       quiet: lines,
       human: lines,
@@ -87,11 +96,11 @@ export const connect = (command: Command) => {
 }
 
 /** After `rollcall login --registry URL`, nobody means the node that a command assumes on this machine. */
-const atLastLogin = (context: Context): Context => {
-  if (context.registries.source !== 'default' || context.hasTokenOrLogin) return context
-  const logins = readLogins(loginFileOf(context.environment))
+const atLastLogin = (terminal: Terminal, connection: Connection): Connection => {
+  if (connection.registries.source !== 'default' || connection.hasTokenOrLogin) return connection
+  const logins = readLogins(loginFileOf(terminal.environment))
   const last = logins.ok ? logins.value.at(-1) : undefined
-  return last === undefined ? context : context.at(last.registries)
+  return last === undefined ? connection : connection.at(last.registries)
 }
 
 const wantedOf = (services: readonly Named[], selection: string | undefined): readonly Wanted[] =>
@@ -100,7 +109,8 @@ const wantedOf = (services: readonly Named[], selection: string | undefined): re
     : services.map(({ entry, team, name }) => ({ name: entry, service: `${team}/${name}` }))
 
 const addEntries = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   installation: Installation,
   wanted: readonly Wanted[],
   { by }: Access,
@@ -110,13 +120,14 @@ const addEntries = async (
   const { editor, file } = installation
   const { title } = EDITORS[editor]
   const isNewFolder = !existsSync(dirname(file))
-  const { entries, tokenFile, note } = writeEntries(context, installation, wanted)
+  const { entries, tokenFile, note } = writeEntries(terminal, connection, installation, wanted)
   await requireInForce(
     installation,
     wanted.map(({ name }) => name),
   )
-  const [{ registries }, login] = [context, context.login?.saved()]
-  const hasNodeToken = registries.urls.some((url) => context.nodeToken(url) !== undefined)
+  const { registries } = connection
+  const login = connection.login?.saved()
+  const hasNodeToken = registries.urls.some((url) => connection.nodeToken(url) !== undefined)
   const credential = tokenFile
     ? `with the token in ${tokenFile}`
     : login?.ok
@@ -124,12 +135,12 @@ const addEntries = async (
       : hasNodeToken
         ? 'with the token that the node saves on this machine'
         : 'without a login'
-  const condition = file === installationOf(context, editor, undefined).file ? '' : ' if it reads that file'
+  const condition = file === installationOf(terminal, editor, undefined).file ? '' : ' if it reads that file'
   const missing =
     by === 'login'
       ? `log in before you start it: \`${ownCommandLine(['login'], registries)}\``
-      : `it cannot call tools yet, so run this again with --token TOKEN. ${tokenNotes(context, { by }).join(' ')}`
-  context.result({
+      : `it cannot call tools yet, so run this again with --token TOKEN. ${tokenNotes(connection, { by }).join(' ')}`
+  terminal.result({
     json: { editor, file, entries, registries: registries.urls, token_file: tokenFile },
     quiet: [file],
     human: [
@@ -146,7 +157,7 @@ const addEntries = async (
       ...(registries.urls.length === 1 ? [ONE_NODE] : []),
     ],
   })
-  if (tokenFile === undefined && !login?.ok && !hasNodeToken) context.warn(missing)
+  if (tokenFile === undefined && !login?.ok && !hasNodeToken) terminal.warn(missing)
 }
 
 /** The new entries stay, so that they count as soon as the person has removed what is in their way. @throws CommandError */
@@ -165,43 +176,44 @@ const requireInForce = async (installation: Installation, names: readonly string
 }
 
 /** Who has a token of the cluster may have no account at its issuer. */
-const accessOf = async (context: Context): Promise<Access> => {
+const accessOf = async (terminal: Terminal, connection: Connection): Promise<Access> => {
   // The key of a team follows the dot, and no editor needs it.
-  const token = context.token?.replace(/^(rcc_[^.]*)\..*/s, '$1')
-  if (token?.startsWith(CLUSTER_TOKEN_PREFIX) || !(await hasIssuer(context))) return { by: 'variable', token }
-  const { editor } = await context.client().read('/v1/login')
+  const token = connection.token?.replace(/^(rcc_[^.]*)\..*/s, '$1')
+  if (token?.startsWith(CLUSTER_TOKEN_PREFIX) || !(await hasIssuer(terminal, connection)))
+    return { by: 'variable', token }
+  const { editor } = await connection.client().read('/v1/login')
   return { by: 'login', client: objectAt(editor) }
 }
 
-const hasIssuer = async (context: Context): Promise<boolean> => {
+const hasIssuer = async (terminal: Terminal, connection: Connection): Promise<boolean> => {
   try {
-    await context.progress('asking the node', context.client().read('/.well-known/oauth-protected-resource/mcp'))
+    await terminal.progress('asking the node', connection.client().read('/.well-known/oauth-protected-resource/mcp'))
     return true
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
-    if (error.http !== 404) context.warn(`the entry is not checked, because the node did not answer: ${error.message}`)
+    if (error.http !== 404) terminal.warn(`the entry is not checked, because the node did not answer: ${error.message}`)
     return false
   }
 }
 
 /** A node that does not answer has already caused a warning. */
-const checkNode = async (context: Context, node: string): Promise<void> => {
-  const [info] = await Promise.allSettled([context.client().read('/v1/info')])
+const checkNode = async (terminal: Terminal, connection: Connection, node: string): Promise<void> => {
+  const [info] = await Promise.allSettled([connection.client().read('/v1/info')])
   if ('value' in info) {
-    if (info.value.mcp === false) context.warn(`${node} has http.mcp = false, so no editor can use it`)
-  } else if (isEditorUrl(node)) context.warn(`the entry may not work: ${node} ${NOT_FOR_COMMANDS}`)
+    if (info.value.mcp === false) terminal.warn(`${node} has http.mcp = false, so no editor can use it`)
+  } else if (isEditorUrl(node)) terminal.warn(`the entry may not work: ${node} ${NOT_FOR_COMMANDS}`)
   else if (info.reason instanceof RollcallError && info.reason.http === 404)
-    context.warn(`${node} is not the URL of a node, so the entry will not work; leave out a path such as /tools`)
+    terminal.warn(`${node} is not the URL of a node, so the entry will not work; leave out a path such as /tools`)
 }
 
-const tokenNotes = (context: Context, { by, token }: Access): readonly string[] => {
+const tokenNotes = (connection: Connection, { by, token }: Access): readonly string[] => {
   if (by === 'login')
     return ['To use a token instead of the login, run this command again with a team token in ROLLCALL_TOKEN.']
   const create = 'An operator can create such a token with `rollcall team token TEAM --data DIR --scope search,call`.'
-  if (context.team !== undefined)
+  if (connection.team !== undefined)
     return [`Your token has the key of its team, so give the editor a token with fewer rights. ${create}`]
   if (token !== undefined) return []
-  const isAtNode = context.nodeToken(context.client().registry) !== undefined
+  const isAtNode = connection.nodeToken(connection.client().registry) !== undefined
   return isAtNode ? [create, 'On this machine, `--write` adds an entry that needs no token.'] : [create]
 }
 
@@ -212,18 +224,23 @@ interface Offered {
   readonly given: string | undefined
 }
 
-const findOffered = async (context: Context, text: string, { by }: Access): Promise<Offered> => {
+const findOffered = async (
+  terminal: Terminal,
+  connection: Connection,
+  text: string,
+  { by }: Access,
+): Promise<Offered> => {
   let service: ServiceDetail
   try {
-    service = await context.progress(`looking for ${text}`, findByEitherName(context, text))
+    service = await terminal.progress(`looking for ${text}`, findByEitherName(connection, text))
   } catch (error) {
     const [, team, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? []
     // Only the editor logs in, so this command may not read.
     const isHidden = by === 'login' && error instanceof RollcallError && error.code === 'unauthenticated'
     if (team === undefined || name === undefined) throw error
-    if (isHidden) context.warn(`${text} is not checked, because this command has no token`)
-    else if (await mayOnlyCall(context, error))
-      await context.client().read(`/v1/tools?${new URLSearchParams({ service: text })}`)
+    if (isHidden) terminal.warn(`${text} is not checked, because this command has no token`)
+    else if (await mayOnlyCall(connection, error))
+      await connection.client().read(`/v1/tools?${new URLSearchParams({ service: text })}`)
     else throw error
     return { team, name, given: undefined }
   }
@@ -234,13 +251,13 @@ const findOffered = async (context: Context, text: string, { by }: Access): Prom
       exit: EXIT.rejected,
       message: `${fullNameOf(service)} has no address at a node, because no team has made it callable. Its owner can do that with --callable, or \`callable: true\` in a file; \`rollcall info ${quoteText(text)}\` shows the address of the server`,
     })
-  if (calls?.callable === false) context.warn(`${fullNameOf(service)} is not callable now: ${calls.cause}`)
+  if (calls?.callable === false) terminal.warn(`${fullNameOf(service)} is not callable now: ${calls.cause}`)
   return { team, name, given: instances[0]?.labels?.['rollcall.name'] }
 }
 
 /** A watcher lists `fs` as `dev-fs`, and its owner knows it by the first name. */
-const findByEitherName = async (context: Context, text: string): Promise<ServiceDetail> => {
-  const client = context.client()
+const findByEitherName = async (connection: Connection, text: string): Promise<ServiceDetail> => {
+  const client = connection.client()
   try {
     return await client.service(text)
   } catch (error) {

@@ -2,7 +2,7 @@ import type { ConnectionJson } from '@rollcall/answers'
 import type { Command } from 'commander'
 import { table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 const KINDS: Readonly<Record<ConnectionJson['login'], string>> = {
   each: 'your login',
@@ -24,19 +24,19 @@ const LIST_MS = 30_000
 /** `rollcall connections`: lists the services that ask for a login or a key, and what the caller has connected. */
 export const connections = (command: Command) => {
   command.description('list the services that ask for your account or key, and whether you have connected them')
-  return async (context: Context): Promise<undefined> => {
-    const client = context.clientOf(context.registries.urls, undefined, { timeoutMs: LIST_MS })
-    const answer = await context.progress('asking the watchers', client.connections())
+  return async ({ terminal, connection }: Invocation): Promise<undefined> => {
+    const client = connection.clientOf(connection.registries.urls, undefined, { timeoutMs: LIST_MS })
+    const answer = await terminal.progress('asking the watchers', client.connections())
     const rows = answer.connections.map(
       ({ service, login, state, connected_at: at, watcher = '', held_at: holders = [watcher] }) => [
         service,
         KINDS[login],
         STATES[state],
-        at === undefined ? '' : ago(at, context.nowMs()),
+        at === undefined ? '' : ago(at, Date.now()),
         holders.join(', '),
       ],
     )
-    context.result({
+    terminal.result({
       json: answer,
       quiet: answer.connections.filter(({ state }) => state === 'connected').map(({ service }) => service),
       human:

@@ -1,16 +1,16 @@
 import type { Command } from 'commander'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { readContexts } from '../remote/named-contexts.ts'
 
 /** `rollcall context list`: lists the saved contexts and marks the current one. */
 export const contextList = (command: Command) => {
   command.alias('ls').description('list the saved contexts')
-  return async (context: Context): Promise<undefined> => {
-    const { current, clusters } = readContexts(context.environment)
+  return async ({ terminal }: Invocation): Promise<undefined> => {
+    const { current, clusters } = readContexts(terminal.environment)
     const contexts = [...clusters].map(([name, { urls }]) => ({ name, current: name === current, registries: urls }))
     const rows = contexts.map((one) => [one.current ? '*' : '', one.name, one.registries.join(', ')])
-    context.result({
+    terminal.result({
       json: contexts,
       quiet: contexts.map(({ name }) => name),
       human: rows.length === 0 ? ['no contexts'] : table(['', 'NAME', 'REGISTRIES'], rows),

@@ -4,7 +4,7 @@ import { type EntityId, objectAt } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { ENTITY_OR_OWN, findEntityToChange } from '../remote/find-entity.ts'
 
@@ -41,20 +41,21 @@ export const deregister = (command: Command) => {
     .argument('[entity]', ENTITY_OR_OWN)
     .option('--watcher [name]', 'deregister all instances of a stopped watcher with this key (default: its saved name)')
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     text: string | undefined,
     { watcher }: { readonly watcher?: string | true },
   ): Promise<undefined> => {
     if (watcher !== undefined) {
       if (text !== undefined) throw new UsageError('pass either an entity or --watcher.')
-      await (await import('../fleet/retire.ts')).retireWatcher(context, watcher)
+      await (await import('../fleet/retire.ts')).retireWatcher(terminal, connection, watcher)
       return
     }
-    const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
-    const id = await findEntityToChange(context, text)
-    const client = context.client(signer)
+    const signer =
+      text === undefined ? nativeSigner((await connection.keyFile.read()).seed) : await signerInUse(connection)
+    const id = await findEntityToChange(terminal, connection, text)
+    const client = connection.client(signer)
     await refuseIfWatched(client, id)
-    await context.change(`deregistered ${id}`, client.deregister(id, { by: signsFor(signer, id) }))
-    context.result({ json: { entity_id: id, status: 'deregistered' }, quiet: [id], human: [`deregistered ${id}`] })
+    await terminal.change(`deregistered ${id}`, client.deregister(id, { by: signsFor(signer, id) }))
+    terminal.result({ json: { entity_id: id, status: 'deregistered' }, quiet: [id], human: [`deregistered ${id}`] })
   }
 }

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { ClusterOptions } from '../dev/cluster.ts'
 import { DEFAULT_DATA } from '../dev/files.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
 
@@ -50,7 +50,7 @@ export const dev = (command: Command) => {
     )
     .option('--no-open', 'do not open the dashboard in a browser')
   return async (
-    context: Context,
+    { terminal }: Invocation,
     given: Omit<ClusterOptions, 'agents' | 'hasShop' | 'instances'> & Partial<ClusterOptions>,
   ): Promise<number> => {
     const hasShop = given.agents === undefined && given.import === undefined
@@ -59,10 +59,10 @@ export const dev = (command: Command) => {
     checkOptions(options)
     if (given.start && given.import === undefined) throw new UsageError('--start needs --import.')
     const ports = Array.from({ length: options.nodes }, (_, at) => options.httpPort + at)
-    const data = context.path(options.data, '--data')
+    const data = terminal.path(options.data, '--data')
     const followed =
       given.import &&
-      new (await import('../dev/followed-import.ts')).FollowedImport(context, {
+      new (await import('../dev/followed-import.ts')).FollowedImport(terminal, {
         files: given.import,
         start: given.start === true,
         ports,

@@ -2,7 +2,7 @@ import { foldHandle } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { answerFacts, developerInUse } from '../credentials/developer.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 interface Options {
   readonly name: string
@@ -21,12 +21,12 @@ export const developerRegister = (command: Command) => {
       .option('--github <account>', 'GitHub account')
       .option('--profile-url <url>', 'profile page of the developer'),
   )
-  return async (context: Context, options: Options): Promise<undefined> => {
-    const developer = await developerInUse(context)
-    const answer = await context.change(
+  return async ({ terminal, connection }: Invocation, options: Options): Promise<undefined> => {
+    const developer = await developerInUse(connection)
+    const answer = await terminal.change(
       `registered the developer ${developer.id}`,
-      developer.register(options, registrationToken(context)),
+      developer.register(options, registrationToken(connection)),
     )
-    context.result({ json: answer, quiet: [String(answer.developer_id)], human: answerFacts(answer) })
+    terminal.result({ json: answer, quiet: [String(answer.developer_id)], human: answerFacts(answer) })
   }
 }

@@ -7,8 +7,9 @@ import { installationOf, parseEditor } from '../connect/editor-argument.ts'
 import type { Installation } from '../connect/layers.ts'
 import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
 import { healthIn } from '../output/health.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { EXIT, LocalError, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed } from '../remote/find-service.ts'
 
@@ -24,30 +25,37 @@ export const doctor = (command: Command) => {
     .option('--editor <editor>', 'check only that this editor uses the entries of `connect --write`', parseEditor)
     .option('--file <path>', 'with --editor: the file that you have named for `connect --write`')
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     text: string | undefined,
     options: { readonly takeOver?: boolean; readonly editor?: EditorName; readonly file?: string },
   ): Promise<number> => {
     const { editor, file } = options
     if (editor !== undefined && text !== undefined) throw new UsageError('name a service or use --editor, not both.')
-    if (editor !== undefined) return diagnoseEditor(context, installationOf(context, editor, file))
+    if (editor !== undefined) return diagnoseEditor(terminal, installationOf(terminal, editor, file))
     if (file !== undefined) throw new UsageError('--file needs --editor.')
-    const key = await keyIfAny(context)
-    const registry = context.registries.urls[0] ?? ''
+    const key = await keyIfAny(connection)
+    const registry = connection.registries.urls[0] ?? ''
     const own = key === undefined ? undefined : entityIdOf('agent', key.publicKey)
-    const id = text === undefined ? own : await findIfAnswered(context, text)
+    const id = text === undefined ? own : await findIfAnswered(terminal, connection, text)
     const noEntity =
       text === undefined
-        ? `no instance to check: pass its name or create a key (no key file at ${context.keyPath})`
+        ? `no instance to check: pass its name or create a key (no key file at ${connection.keyFile.path})`
         : `the node could not look up ${text}; its complete id needs no lookup`
-    const target = { registry, id, noEntity, key, keyPath: context.keyPath, takeOver: options.takeOver === true }
+    const target = {
+      registry,
+      id,
+      noEntity,
+      key,
+      keyPath: connection.keyFile.path,
+      takeOver: options.takeOver === true,
+    }
     // Imported on demand: other commands start faster without sockets.
     const { Doctor } = await import('../doctor/doctor.ts')
-    const diagnosis = new Doctor(context, target)
-    const isHuman = !context.json && !context.quiet
-    if (isHuman) context.line(`${registry}${id === undefined ? '' : `, ${id}`}`)
+    const diagnosis = new Doctor(connection, target)
+    const isHuman = !terminal.json && !terminal.quiet
+    if (isHuman) terminal.line(`${registry}${id === undefined ? '' : `, ${id}`}`)
     const results = await runChecks(diagnosis.checks(), (result) => {
-      if (isHuman) for (const line of linesOf(context, result)) context.line(line)
+      if (isHuman) for (const line of linesOf(terminal, result)) terminal.line(line)
     })
     const saidGoodbye = await diagnosis.leave()
     const failures = results.filter(({ result }) => result === 'fail')
@@ -56,40 +64,44 @@ export const doctor = (command: Command) => {
     const first = (failures[0]?.name === 'calls' && cause) || failures[0]
     const skipped = results.filter(({ result }) => result === 'skipped').length
     const warned = results.find(({ result }) => result === 'warning')
-    context.result({
+    terminal.result({
       json: { ok: first === undefined, registry, entity_id: id ?? null, rungs: results.map(resultJson) },
       quiet: [first?.name ?? 'ok'],
-      human: [summary(context, { first, skipped, isHealthy: diagnosis.isHealthy, warned })],
+      human: [summary(terminal, { first, skipped, isHealthy: diagnosis.isHealthy, warned })],
     })
     if (saidGoodbye)
-      context.note(
+      terminal.note(
         'the instance has stopped again after the test heartbeat: start your agent or rollcall run to keep it healthy',
       )
     return first?.result === 'fail' ? first.exit : EXIT.ok
   }
 }
 
-const diagnoseEditor = async (context: Context, installation: Installation): Promise<number> => {
+const diagnoseEditor = async (terminal: Terminal, installation: Installation): Promise<number> => {
   // Imported on demand: other commands start faster without the parsers.
   const { checkEditor } = await import('../doctor/editor.ts')
   const results = checkEditor(installation).map((finding): CheckResult => ({ name: 'editor', ...finding }))
   const first = results.find(({ result }) => result === 'fail')
-  context.result({
+  terminal.result({
     json: { ok: first === undefined, rungs: results.map(resultJson) },
     quiet: [first?.name ?? 'ok'],
     human: [
-      ...results.flatMap((result) => linesOf(context, result)),
-      summary(context, { first, skipped: 0, isHealthy: false }),
+      ...results.flatMap((result) => linesOf(terminal, result)),
+      summary(terminal, { first, skipped: 0, isHealthy: false }),
     ],
   })
   return first === undefined ? EXIT.ok : EXIT.failed
 }
 
 /** Returns undefined if the node cannot answer now. The checks then report why. */
-const findIfAnswered = async (context: Context, text: string): Promise<EntityId | undefined> => {
+const findIfAnswered = async (
+  terminal: Terminal,
+  connection: Connection,
+  text: string,
+): Promise<EntityId | undefined> => {
   try {
-    const named = await findNamed(context, text)
-    return named.id !== undefined ? named.id : worstInstance(context, named.service)
+    const named = await findNamed(terminal, connection, text)
+    return named.id !== undefined ? named.id : worstInstance(terminal, named.service)
   } catch (error) {
     if (error instanceof RollcallError && error.retryable) return undefined
     throw error
@@ -97,19 +109,19 @@ const findIfAnswered = async (context: Context, text: string): Promise<EntityId 
 }
 
 /** Returns the instance that most needs a diagnosis. */
-const worstInstance = (context: Context, { name, instances }: ServiceDetail): EntityId => {
+const worstInstance = (terminal: Terminal, { name, instances }: ServiceDetail): EntityId => {
   const [worst] = ['suspect', 'failed', 'failing', 'unknown', 'starting', 'healthy', 'not_checked', 'stopped'].flatMap(
     (state) => instances.filter((instance) => healthIn(instance).is === state),
   )
   const id = parseEntityId(worst?.entity_id ?? '')
   if (id === undefined) throw new LocalError(fail('entity_not_found', `the service ${name} has no instance`))
-  context.note(`${name} is a service; checking its least healthy instance`)
+  terminal.note(`${name} is a service; checking its least healthy instance`)
   return id
 }
 
-const keyIfAny = async (context: Context): Promise<KeyPair | undefined> => {
+const keyIfAny = async (connection: Connection): Promise<KeyPair | undefined> => {
   try {
-    return await context.key()
+    return await connection.keyFile.read()
   } catch (error) {
     if (error instanceof LocalError && error.code === 'not_found') return undefined
     throw error
@@ -119,7 +131,7 @@ const keyIfAny = async (context: Context): Promise<KeyPair | undefined> => {
 const shown = ({ name }: CheckResult): string => name.replace('_', ' ')
 const WIDTH = Math.max(...CHECKS.map(({ length }) => length))
 
-const linesOf = ({ style }: Context, check: CheckResult): readonly string[] => {
+const linesOf = ({ style }: Terminal, check: CheckResult): readonly string[] => {
   const name = shown(check).padEnd(WIDTH)
   const text = check.result === 'ok' ? check.detail : check.cause
   if (check.result === 'ok') return [`  ${style.green('ok     ')}  ${name}  ${text}`]
@@ -138,7 +150,7 @@ interface Outcome {
   readonly isHealthy: boolean
 }
 
-const summary = ({ style }: Context, { first, warned, skipped, isHealthy }: Outcome): string => {
+const summary = ({ style }: Terminal, { first, warned, skipped, isHealthy }: Outcome): string => {
   const rest = skipped === 0 ? '' : ` (${skipped} skipped)`
   if (first !== undefined) return style.red(`failed at ${shown(first)}${rest}`)
   if (warned !== undefined)

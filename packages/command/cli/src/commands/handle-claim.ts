@@ -1,7 +1,7 @@
 import { foldHandle } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /**
  * `rollcall handle claim`: claims a handle. If two developers claim the same handle, the older claim wins on every
@@ -11,9 +11,9 @@ export const handleClaim = (command: Command) => {
   command
     .description('claim a handle for the current developer key')
     .argument('<handle>', 'handle of a-z, 0-9 and -', foldHandle)
-  return async (context: Context, handle: string): Promise<undefined> => {
-    const developer = await developerInUse(context)
-    const answer = await context.change(`claimed the handle ${handle}`, developer.claimHandle(handle))
-    context.result({ json: answer, quiet: [handle], human: [`${developer.id} holds ${handle}`] })
+  return async ({ terminal, connection }: Invocation, handle: string): Promise<undefined> => {
+    const developer = await developerInUse(connection)
+    const answer = await terminal.change(`claimed the handle ${handle}`, developer.claimHandle(handle))
+    terminal.result({ json: answer, quiet: [handle], human: [`${developer.id} holds ${handle}`] })
   }
 }

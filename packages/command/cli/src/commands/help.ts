@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { KEY_FILES_TOPIC, keyFilesHelp, rejectUnknownVerb, verbOf } from '../program/help.ts'
 
 /** `rollcall help`: prints the help of a command at any depth, or of a topic. That of Commander reads only one word. */
@@ -10,10 +10,10 @@ export const help = (command: Command) => {
       '[command...]',
       `such as \`service allow\`, or ${KEY_FILES_TOPIC} for the commands that sign with a key file`,
     )
-  return async (context: Context, words: readonly string[]): Promise<undefined> => {
+  return async ({ terminal }: Invocation, words: readonly string[]): Promise<undefined> => {
     let named = command.parent ?? command
     if (words[0] === KEY_FILES_TOPIC) {
-      for (const line of keyFilesHelp(named).trimEnd().split('\n')) context.line(line)
+      for (const line of keyFilesHelp(named).trimEnd().split('\n')) terminal.line(line)
       return
     }
     for (const word of words) {

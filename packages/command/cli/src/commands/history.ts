@@ -4,8 +4,9 @@ import type { Command } from 'commander'
 import { statusInWords } from '../output/health.ts'
 import { clockTime, type Transition, timelineLine, timelineOf } from '../output/timeline.ts'
 import { percentText, type UptimeReport, uptimeLines } from '../output/uptime.ts'
-import type { Context, Views } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal, Views } from '../program/terminal.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed } from '../remote/find-service.ts'
 
@@ -23,38 +24,38 @@ export const history = (command: Command) => {
       'how far back to show the history, up to 30d (default: 24h; for an instance, only its outages)',
     )
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     text: string | undefined,
     options: { readonly since?: string },
   ): Promise<undefined> => {
-    const sinceMs = durationOf(context, options.since ?? '24h')
-    const named = await findNamed(context, text)
+    const sinceMs = durationOf(terminal, options.since ?? '24h')
+    const named = await findNamed(terminal, connection, text)
     // Programs that name the only entity of an implied service expect the answer about an entity.
     const id = named.service === undefined || named.service.implied ? named.id : undefined
     const subject = named.service?.service_id ?? id
     const path = `/v1/history/${subject}?since=${sinceMs}ms`
     if (id !== undefined && options.since === undefined) {
-      context.result(await outages(context, id, path))
+      terminal.result(await outages(terminal, connection, id, path))
       return
     }
-    const json = await context.progress('fetching the history', context.client().read(path))
+    const json = await terminal.progress('fetching the history', connection.client().read(path))
     const report = reportIn(json)
     const isService = id === undefined
-    context.result({
+    terminal.result({
       json: isService ? { service_id: subject, ...json } : { entity_id: id, ...json, id },
       quiet: [String(report.uptime_percent ?? 'unknown')],
-      human: uptimeLines(report, { isService, style: context.style, nowMs: context.nowMs() }),
+      human: uptimeLines(report, { isService, style: terminal.style, nowMs: Date.now() }),
     })
   }
 }
 
 const reportIn = (json: JsonObject): UptimeReport => json as JsonObject & UptimeReport
 
-const durationOf = (context: Context, text: string): number => {
+const durationOf = (terminal: Terminal, text: string): number => {
   const parsed = parseDuration(text)
   if (!parsed.ok) throw new UsageError(`invalid --since: ${parsed.message}`)
   if (parsed.value === 0) throw new UsageError('invalid --since: expected more than 0, such as 2h or 30d')
-  if (parsed.value > KEPT_MS) context.warn('nodes keep the history for 30 days; showing those.')
+  if (parsed.value > KEPT_MS) terminal.warn('nodes keep the history for 30 days; showing those.')
   return Math.min(parsed.value, KEPT_MS)
 }
 
@@ -64,18 +65,23 @@ const unlessNotFound = (error: unknown): undefined => {
 }
 
 /** Shows the transitions of the last day. */
-const outages = async (context: Context, id: EntityId, uptimePath: string): Promise<Views> => {
-  const client = context.client()
+const outages = async (
+  terminal: Terminal,
+  connection: Connection,
+  id: EntityId,
+  uptimePath: string,
+): Promise<Views> => {
+  const client = connection.client()
   const reads = Promise.all([
     client.read(`/v1/history?entity_id=${id}&limit=${LIMIT}`),
     client.read(uptimePath).catch(unlessNotFound),
   ])
-  const [{ transitions, complete_since: since }, uptime] = await context.progress('fetching the history', reads)
+  const [{ transitions, complete_since: since }, uptime] = await terminal.progress('fetching the history', reads)
   const newestFirst: readonly Json[] = Array.isArray(transitions) ? transitions : []
   const timeline = timelineOf(newestFirst.filter(isTransition).reverse())
-  const nowMs = context.nowMs()
+  const nowMs = Date.now()
   const lines = timeline.map((entry) =>
-    timelineLine('type' in entry && !context.quiet ? { ...entry, type: statusInWords(entry.type) } : entry, nowMs),
+    timelineLine('type' in entry && !terminal.quiet ? { ...entry, type: statusInWords(entry.type) } : entry, nowMs),
   )
   // Heartbeats make an instance active, which says nothing about a server that has no check, or whose calls fail.
   const periods = uptime === undefined ? [] : reportIn(uptime).periods

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import type { ImportOptions } from '../import/import.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall import`: adds the services of other programs' files to the file of `rollcall run --file`. */
 export const importFiles = (command: Command) => {
@@ -11,7 +11,7 @@ export const importFiles = (command: Command) => {
     .argument('<file...>', 'files to read; no secret is copied')
     .option('--out <file>', 'file to create or add to, or - for standard output', 'services.yaml')
     .option('--start', 'start each local MCP server once to read its tools, without asking')
-  return async (context: Context, files: readonly string[], options: ImportOptions): Promise<undefined> => {
-    await (await import('../import/import.ts')).importToFile(context, files, options)
+  return async ({ terminal }: Invocation, files: readonly string[], options: ImportOptions): Promise<undefined> => {
+    await (await import('../import/import.ts')).importToFile(terminal, files, options)
   }
 }

@@ -6,8 +6,9 @@ import { healthIn, healthInWords, painted, statusInWords } from '../output/healt
 import { statusStyle } from '../output/style.ts'
 import { facts, table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll, type NodeAnswer } from '../remote/ask-all.ts'
 import { findEntity, ownersClient, SERVICE_OR_OWN } from '../remote/find-entity.ts'
@@ -25,56 +26,61 @@ export const info = (command: Command) => {
     .option('--all-nodes', 'query every node for one instance, and compare the answers')
   withWatchOption(command)
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     text: string | undefined,
     options: WatchOptions & { readonly allNodes?: boolean },
   ): Promise<number> => {
     // Nodes are compared for one entity.
     const named: Named =
-      options.allNodes === true ? { id: await findEntity(context, text) } : await findNamed(context, text)
-    if (named.id === undefined) return showService(context, named.service.service_id, options)
+      options.allNodes === true
+        ? { id: await findEntity(terminal, connection, text) }
+        : await findNamed(terminal, connection, text)
+    if (named.id === undefined) return showService(terminal, connection, named.service.service_id, options)
     // Programs that name a service with one instance expect that instance.
-    if (named.service !== undefined && named.service.implied !== true && !context.json && !context.quiet)
-      return showService(context, named.service.service_id, options)
+    if (named.service !== undefined && named.service.implied !== true && !terminal.json && !terminal.quiet)
+      return showService(terminal, connection, named.service.service_id, options)
     const { id } = named
-    if (options.allNodes === true && text !== undefined && text !== id) context.note(`comparing the instance ${id}`)
-    const client = await ownersClient(context)
-    return printAnswer(context, options, (signal) =>
-      options.allNodes === true ? everywhere(context, id) : here(context, id, client, signal, named.service),
+    if (options.allNodes === true && text !== undefined && text !== id) terminal.note(`comparing the instance ${id}`)
+    const client = await ownersClient(connection)
+    return printAnswer(terminal, options, (signal) =>
+      options.allNodes === true
+        ? everywhere(terminal, connection, id)
+        : here(terminal, connection, id, client, signal, named.service),
     )
   }
 }
 
 const here = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   id: EntityId,
   client: RollcallClient,
   signal: AbortSignal,
   service: Service | undefined,
 ): Promise<Answer> => {
-  const entity = await context.progress('fetching the instance', getAnywhere(client, id, signal))
-  const isOffered = service !== undefined && wayOf(service) !== undefined && !context.json && !context.quiet
+  const entity = await terminal.progress('fetching the instance', getAnywhere(client, id, signal))
+  const isOffered = service !== undefined && wayOf(service) !== undefined && !terminal.json && !terminal.quiet
   // With --watch, the service may have changed since it was looked up.
   const use = isOffered
-    ? await useSentence(context, await client.service(service.service_id, { limit: 1 }, { signal }))
+    ? await useSentence(connection, await client.service(service.service_id, { limit: 1 }, { signal }))
     : undefined
   return {
     exit: EXIT.ok,
     json: entity,
     quiet: [entity.status],
-    human: entityFacts(context, entity, use),
+    human: entityFacts(terminal, entity, use),
     // A heartbeat alone is no change.
     version: JSON.stringify({ ...entity, last_heartbeat: null, as_of: null, use }),
   }
 }
 
-const entityFacts = (context: Context, entity: Entity, use: string | undefined): readonly string[] => {
+const entityFacts = (terminal: Terminal, entity: Entity, use: string | undefined): readonly string[] => {
   const lastHeartbeat = entity.last_heartbeat
   const health = healthIn(entity)
   const labels = isJsonObject(entity.labels) ? Object.entries(entity.labels) : []
   return facts([
     ['name', entity.name],
-    ['state', painted(context.style, health.is, healthInWords(health))],
+    ['state', painted(terminal.style, health.is, healthInWords(health))],
     ['for you', use],
     ['url', entity.entity_url],
     ['id', entity.entity_id],
@@ -117,11 +123,13 @@ const LINE = /\S.{0,99}(?=\s|$)|\S+/gu
 const wrapped = (name: string, text = ''): (readonly [string, string])[] =>
   (text.match(LINE) ?? []).map((line, at) => [at === 0 ? name : '', line])
 
-const everywhere = async (context: Context, id: EntityId): Promise<Answer> => {
+const everywhere = async (terminal: Terminal, connection: Connection, id: EntityId): Promise<Answer> => {
   // Local reads: with fresh reads every node would return the view of the home node.
-  const answers = await askAll(context, (client: RollcallClient) => client.get(id, { consistency: 'local' }))
+  const answers = await askAll(terminal, connection, (client: RollcallClient) =>
+    client.get(id, { consistency: 'local' }),
+  )
   const { agree, sentence } = agreement(answers, viewOf)
-  const { style } = context
+  const { style } = terminal
   return {
     exit: exitOf(agree, answers),
     version: JSON.stringify(answers.map(viewOf)),

@@ -2,7 +2,7 @@ import { deriveEntitySeed } from '@rollcall/identity'
 import { keyPairOf, writeKeyFile } from '@rollcall/identity/node'
 import type { Command } from 'commander'
 import { keyFacts, keyView } from '../credentials/identity.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { LocalError, UsageError } from '../program/failure.ts'
 import { count } from '../program/options.ts'
 
@@ -21,21 +21,21 @@ export const keysDerive = (command: Command) => {
     .option('--index <n>', 'derivation index of the entity', count, 0)
     .option('--out <file>', 'write the entity key to a file')
     .option('--force', 'overwrite an existing file')
-  return async (context: Context, options: Options): Promise<undefined> => {
+  return async ({ terminal, connection }: Invocation, options: Options): Promise<undefined> => {
     if (options.index > INDEX_MAX) throw new UsageError(`--index must be at most ${INDEX_MAX}.`)
-    const developer = await context.key()
+    const developer = await connection.keyFile.read()
     const pair = keyPairOf(deriveEntitySeed(developer.seed, options.index), {
       developerPublicKey: developer.publicKey,
       entityIndex: options.index,
     })
-    const out = options.out === undefined ? undefined : context.path(options.out, '--out')
+    const out = options.out === undefined ? undefined : terminal.path(options.out, '--out')
     if (out !== undefined) {
       const written = await writeKeyFile(out, pair, { overwrite: options.force === true })
       if (!written.ok) throw new LocalError(written)
-      context.changed(`saved the key ${out}`)
+      terminal.changed(`saved the key ${out}`)
     }
     const view = keyView(pair, out)
-    context.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })
-    if (options.out === undefined) context.note('the key was not saved; pass --out FILE to save it')
+    terminal.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })
+    if (options.out === undefined) terminal.note('the key was not saved; pass --out FILE to save it')
   }
 }

@@ -1,13 +1,13 @@
 import { isJsonObject } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall links`: lists the linked registries that the caller may search. */
 export const links = (command: Command) => {
   command.description('list the linked registries and the state of their filters')
-  return async (context: Context): Promise<undefined> => {
-    const answer = await context.progress('fetching the links', context.client().read('/v1/links'))
+  return async ({ terminal, connection }: Invocation): Promise<undefined> => {
+    const answer = await terminal.progress('fetching the links', connection.client().read('/v1/links'))
     const listed = Array.isArray(answer.links) ? answer.links.filter(isJsonObject) : []
     const rows = listed.map(({ name, url, filter, filter_age_seconds: age, problem }) => [
       String(name),
@@ -15,7 +15,7 @@ export const links = (command: Command) => {
       age === undefined ? String(filter) : `${filter}, ${age} s old`,
       String(problem ?? ''),
     ])
-    context.result({
+    terminal.result({
       json: answer,
       quiet: rows.map(([name = '']) => name),
       human:

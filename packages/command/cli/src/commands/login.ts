@@ -5,9 +5,10 @@ import { connectService } from '../login/connect-service.ts'
 import type { LoginOptions } from '../login/log-in.ts'
 import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { CommandError, UsageError } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 /** `rollcall login`: logs a person in at the first issuer of the registry, for all later commands, or at one service. */
 export const login = (command: Command) => {
@@ -24,7 +25,7 @@ export const login = (command: Command) => {
     )
     .option('--also', 'with a service: connect at one more of its instances, in case a watcher fails')
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     service: string | undefined,
     options: LoginOptions & { readonly also?: true },
   ): Promise<undefined> => {
@@ -35,7 +36,7 @@ export const login = (command: Command) => {
       throw new UsageError(
         '--port, --client-secret, --device and --client-id are for the login at the registry; omit them, or the service.',
       )
-    if (service !== undefined) return connectService(context, service, options.also)
+    if (service !== undefined) return connectService(terminal, connection, service, options.also)
     if (options.also) throw new UsageError('--also needs a service.')
     // Imported on demand: other commands start faster without the OAuth library.
     const { logIn } = await import('../login/log-in.ts')
@@ -44,9 +45,9 @@ export const login = (command: Command) => {
       const message = `the login was canceled by ${signal}; nothing was saved`
       stop.abort(new CommandError({ code: 'canceled', exit: 128 + constants.signals[signal], message }))
     })
-    const { login, caller } = await logIn(context, options, stop.signal).finally(release)
-    context.changed(`saved the login of ${login.name}`)
-    print(context, login, caller)
+    const { login, caller } = await logIn(terminal, connection, options, stop.signal).finally(release)
+    terminal.changed(`saved the login of ${login.name}`)
+    print(terminal, connection, login, caller)
   }
 }
 
@@ -55,12 +56,12 @@ const portOf = (text: string): number => {
   throw new InvalidArgumentError('Expected a port from 1 to 65535.')
 }
 
-const print = (context: Context, login: SavedLogin, caller: JsonObject): void => {
+const print = (terminal: Terminal, connection: Connection, login: SavedLogin, caller: JsonObject): void => {
   const { name, subject, issuer, registries, refreshToken, expiresAtMs } = login
   const handles = Object.entries(isJsonObject(caller.handles) ? caller.handles : {})
   const teams = textsIn(caller.teams).map((id) => handles.find(([, held]) => held === id)?.[0] ?? id)
   const scopes = textsIn(caller.scopes)
-  context.result({
+  terminal.result({
     json: { name, subject, issuer, registries, scopes, teams },
     quiet: [name],
     human: facts([
@@ -71,9 +72,9 @@ const print = (context: Context, login: SavedLogin, caller: JsonObject): void =>
     ]),
   })
   if (refreshToken === undefined)
-    context.warn(
+    terminal.warn(
       `this login expires at ${new Date(expiresAtMs).toISOString()}, because the issuer gave no refresh token; many give one only if access.login_scopes has offline_access`,
     )
-  if (context.login === undefined)
-    context.warn('commands use this login only without --token, --token-file, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE')
+  if (connection.login === undefined)
+    terminal.warn('commands use this login only without --token, --token-file, ROLLCALL_TOKEN and ROLLCALL_TOKEN_FILE')
 }

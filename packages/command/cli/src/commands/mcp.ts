@@ -6,7 +6,7 @@ import { credentialOf } from '../bridge/credential.ts'
 import { Nodes } from '../bridge/nodes.ts'
 import { paused } from '../bridge/session.ts'
 import { toolsOption } from '../credentials/token-options.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
 import { keepHeapSmall } from '../program/small-heap.ts'
@@ -41,26 +41,30 @@ export const mcp = (command: Command) => {
       parseService,
     )
     .addOption(toolsOption('list these tools instead of the general ones'))
-  return async (context: Context, service: Service | undefined, { tools }: Options): Promise<undefined> => {
+  return async (
+    { terminal, connection }: Invocation,
+    service: Service | undefined,
+    { tools }: Options,
+  ): Promise<undefined> => {
     if (service && tools)
       throw new UsageError('name a service or use --tools, not both; --tools also takes whole services.')
     const selection = tools && formatSelection(tools)
     keepHeapSmall()
-    context.forgoAdminToken()
+    connection.forgoAdminToken()
     // The saved contexts can change meanwhile, and the login of another cluster must never go to these nodes.
-    const { registries } = context
+    const { registries } = connection
     const urls = registries.urls.map((node) => (service ? serviceUrlOf(node, ...service) : mcpUrlOf(node, selection)))
     const bridge = new Bridge({
       nodes: new Nodes(
         urls,
-        credentialOf(context.at(registries.urls), registries, selection ? ['--tools', selection] : []),
+        credentialOf(connection.at(registries.urls), registries, selection ? ['--tools', selection] : []),
       ),
       isOwnAddress: service !== undefined,
-      toEditor: (text) => context.write(`${text}\n`),
-      log: (text) => context.printError(`rollcall: ${text}`),
+      toEditor: (text) => terminal.write(`${text}\n`),
+      log: (text) => terminal.printError(`rollcall: ${text}`),
     })
     if (process.stdin.isTTY)
-      context.note('this waits for the messages of an editor; to set one up, run `rollcall connect EDITOR --write`')
+      terminal.note('this waits for the messages of an editor; to set one up, run `rollcall connect EDITOR --write`')
     const stopping = new AbortController()
     const release = onStopSignal(() => stopping.abort())
     try {

@@ -1,7 +1,7 @@
 import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { ENTITY, findEntityToChange } from '../remote/find-entity.ts'
 
 /**
@@ -15,16 +15,16 @@ export const nameBind = (command: Command) => {
     .argument('<name>', 'name under the handle, of a-z, 0-9 and -', foldText)
     .option('--version-label <text>', 'version label of the name', '')
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     text: string,
     name: string,
     options: { readonly versionLabel: string },
   ): Promise<undefined> => {
-    const developer = await developerInUse(context)
-    const id = await findEntityToChange(context, text)
+    const developer = await developerInUse(connection)
+    const id = await findEntityToChange(terminal, connection, text)
     const binding = { entityId: id, name, version: options.versionLabel }
-    const answer = await context.change(`bound the name ${name} to ${id}`, developer.bindName(binding))
+    const answer = await terminal.change(`bound the name ${name} to ${id}`, developer.bindName(binding))
     const fqan = String(answer.fqan)
-    context.result({ json: answer, quiet: [fqan], human: [`bound ${fqan} to ${id}`] })
+    terminal.result({ json: answer, quiet: [fqan], human: [`bound ${fqan} to ${id}`] })
   }
 }

@@ -1,15 +1,15 @@
 import type { Fqan } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { developerInUse, fullName } from '../credentials/developer.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall name release`: releases a full name. The entity stays registered. */
 export const nameRelease = (command: Command) => {
   command.description('release a full name').argument('<fqan>', 'handle/name, or registry/handle/name', fullName)
-  return async (context: Context, fqan: Fqan): Promise<undefined> => {
-    const developer = await developerInUse(context)
-    const answer = await context.change(`released the name ${fqan.handle}/${fqan.name}`, developer.releaseName(fqan))
+  return async ({ terminal, connection }: Invocation, fqan: Fqan): Promise<undefined> => {
+    const developer = await developerInUse(connection)
+    const answer = await terminal.change(`released the name ${fqan.handle}/${fqan.name}`, developer.releaseName(fqan))
     const text = String(answer.fqan)
-    context.result({ json: answer, quiet: [text], human: [`released ${text}`] })
+    terminal.result({ json: answer, quiet: [text], human: [`released ${text}`] })
   }
 }

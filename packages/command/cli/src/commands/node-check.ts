@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import type { Config, NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import { storeCheck } from '../local/store-check.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { withNodeOptions } from './node-start.ts'
 
 const ASK_MS = 5_000
@@ -16,11 +17,11 @@ const ASK_MS = 5_000
  */
 export const nodeCheck = (command: Command) => {
   withNodeOptions(command.description('validate a configuration and its data directory without starting a node'))
-  return async (context: Context, options: NodeOptions): Promise<number> => {
+  return async ({ terminal }: Invocation, options: NodeOptions): Promise<number> => {
     const { addressProblem, checkAccess, loadConfig, openTls, PinoLog } = await import('@rollcall/node')
-    const loaded = loadConfig(options, context.environment)
-    if (!loaded.ok) return reportProblems(context, loaded.problems)
-    for (const warning of loaded.warnings) context.warn(warning)
+    const loaded = loadConfig(options, terminal.environment)
+    if (!loaded.ok) return reportProblems(terminal, loaded.problems)
+    for (const warning of loaded.warnings) terminal.warn(warning)
     const warnings = loaded.warnings.length === 0 ? {} : { warnings: loaded.warnings }
     const { http, log, node } = loaded.config
     const folder = node.dataDir
@@ -28,13 +29,13 @@ export const nodeCheck = (command: Command) => {
       tlsProblem(() => openTls(http, new PinoLog(log))) ??
       (await addressProblem(loaded.config)) ??
       (await writeProblem(folder))
-    if (problem !== undefined) return reportProblems(context, [problem], EXIT.failed)
+    if (problem !== undefined) return reportProblems(terminal, [problem], EXIT.failed)
     const store = await storeCheck(folder)
-    if ('problem' in store) return reportProblems(context, [store.problem], EXIT.failed)
-    const isInvited = Boolean(context.environment.ROLLCALL_JOIN?.trim())
+    if ('problem' in store) return reportProblems(terminal, [store.problem], EXIT.failed)
+    const isInvited = Boolean(terminal.environment.ROLLCALL_JOIN?.trim())
     const access = await checkAccess(loaded.config, isInvited, () => answersStrangers(http))
-    if (access.problem !== undefined) return reportProblems(context, [access.problem], EXIT.failed)
-    context.result({
+    if (access.problem !== undefined) return reportProblems(terminal, [access.problem], EXIT.failed)
+    terminal.result({
       json: {
         ok: true,
         problems: [],
@@ -61,9 +62,9 @@ const answersStrangers = async ({ listen, publicUrl, tlsKeyFile }: Config['http'
 }
 
 /** Prints every problem, one per line. Returns the exit code that `node start` would return. */
-export const reportProblems = (context: Context, problems: readonly string[], exit: number = EXIT.usage): number => {
-  if (context.json) context.jsonLine({ ok: false, problems })
-  else for (const problem of problems) context.printError(`rollcall: ${problem}`)
+export const reportProblems = (terminal: Terminal, problems: readonly string[], exit: number = EXIT.usage): number => {
+  if (terminal.json) terminal.jsonLine({ ok: false, problems })
+  else for (const problem of problems) terminal.printError(`rollcall: ${problem}`)
   return exit
 }
 

@@ -1,7 +1,7 @@
 import type { NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { reportProblems } from './node-check.ts'
 import { withNodeOptions } from './node-start.ts'
@@ -9,12 +9,12 @@ import { withNodeOptions } from './node-start.ts'
 /** `rollcall node config show`: prints every setting with its value and source. Masks possible secrets. */
 export const nodeConfigShow = (command: Command) => {
   withNodeOptions(command.description('show every setting with its value and source'))
-  return async (context: Context, options: NodeOptions): Promise<number> => {
+  return async ({ terminal }: Invocation, options: NodeOptions): Promise<number> => {
     const { loadConfig, shownSettings } = await import('@rollcall/node/config')
-    const loaded = loadConfig(options, context.environment)
-    if (!loaded.ok) return reportProblems(context, loaded.problems)
+    const loaded = loadConfig(options, terminal.environment)
+    if (!loaded.ok) return reportProblems(terminal, loaded.problems)
     const settings = shownSettings(loaded)
-    context.result({
+    terminal.result({
       json: settings,
       quiet: settings.map(({ key, value }) => `${key}=${value}`),
       human: table(
@@ -22,7 +22,7 @@ export const nodeConfigShow = (command: Command) => {
         settings.map(({ key, value, source }) => [key, value, source]),
       ),
     })
-    for (const warning of loaded.warnings) context.warn(warning)
+    for (const warning of loaded.warnings) terminal.warn(warning)
     return EXIT.ok
   }
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 
 interface DrainOptions {
@@ -12,22 +12,22 @@ export const nodeDrain = (command: Command) => {
   withTokenOption(
     command.description('move the sessions of a node to other nodes and reject new writes, before a shutdown'),
   ).option('--undo', 'accept sessions and writes again')
-  return async (context: Context, options: DrainOptions): Promise<number> => {
-    const token = await adminToken(context, 'Draining')
+  return async ({ terminal, connection }: Invocation, options: DrainOptions): Promise<number> => {
+    const token = await adminToken(connection, 'Draining')
     // No fallbacks: they would drain another node.
-    const registry = context.registries.urls.slice(0, 1)
-    const client = context.clientOf(registry)
+    const registry = connection.registries.urls.slice(0, 1)
+    const client = connection.clientOf(registry)
     if (options.undo === true) {
-      const answer = await context.change(`ended the drain of ${registry.join()}`, client.undoDrain(token))
-      context.result({
+      const answer = await terminal.change(`ended the drain of ${registry.join()}`, client.undoDrain(token))
+      terminal.result({
         json: answer,
         quiet: ['accepting'],
         human: [`${registry.join()} accepts sessions and writes again`],
       })
       return EXIT.ok
     }
-    const answer = await context.change(`drained ${registry.join()}`, client.drain(token))
-    context.result({
+    const answer = await terminal.change(`drained ${registry.join()}`, client.drain(token))
+    terminal.result({
       json: answer,
       quiet: ['draining'],
       human: [`${registry.join()} is draining: its sessions move to other nodes`],

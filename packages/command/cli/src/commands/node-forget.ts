@@ -2,8 +2,9 @@ import { type ClusterNode, errorSpec, RollcallError } from '@rollcall/client'
 import { fail } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { adminToken, withTokenOption } from '../credentials/admin-token.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, LocalError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type ClusterView, clusterViews } from '../remote/cluster-views.ts'
 import { named } from '../remote/find-node.ts'
 
@@ -15,13 +16,15 @@ export const nodeForget = (command: Command) => {
   withTokenOption(
     command.description('remove a dead node from the lists of the nodes at --registry, which is repeatable'),
   ).argument('<node>', 'name or id of the node, as shown by `node peers`')
-  return async (context: Context, text: string): Promise<number> => {
-    const token = await adminToken(context, 'Forgetting a node')
-    const { urls } = context.registries
-    const views = await context.progress('fetching the list of nodes', clusterViews(context, urls))
+  return async ({ terminal, connection }: Invocation, text: string): Promise<number> => {
+    const token = await adminToken(connection, 'Forgetting a node')
+    const { urls } = connection.registries
+    const views = await terminal.progress('fetching the list of nodes', clusterViews(connection, urls))
     const nodes = [...new Map(views.flatMap((view) => view.nodes).map((node) => [node.node_id, node])).values()]
     const { node_id: id } = findDead(nodes, text)
-    const failures = (await Promise.all(views.map((view) => forgetAt(context, view, { id, token })))).flat()
+    const failures = (
+      await Promise.all(views.map((view) => forgetAt(terminal, connection, view, { id, token })))
+    ).flat()
     const [first] = failures
     if (first !== undefined) {
       const { code } = first.error
@@ -36,7 +39,7 @@ export const nodeForget = (command: Command) => {
         message: `${silent.join(', ')} did not answer, and may still list ${text}`,
       })
     const names = views.map(({ self }) => self.name)
-    context.result({
+    terminal.result({
       json: { node_id: id, forgotten_by: names },
       quiet: [id],
       human: [`${text} is no longer listed by ${names.join(', ')}`],
@@ -44,20 +47,21 @@ export const nodeForget = (command: Command) => {
     const asked = new Set(views.map(({ self }) => self.node_id))
     const others = nodes.filter(({ node_id: other, state }) => state !== 'dead' && !asked.has(other))
     if (others.length > 0)
-      context.note(`not asked: ${others.map(({ name }) => name).join(', ')}; pass --registry URL for each of them`)
-    context.note('it is listed again if it returns; to keep it out, use `rollcall cluster remove`')
+      terminal.note(`not asked: ${others.map(({ name }) => name).join(', ')}; pass --registry URL for each of them`)
+    terminal.note('it is listed again if it returns; to keep it out, use `rollcall cluster remove`')
     return EXIT.ok
   }
 }
 
 /** Returns the error, if any. A node that does not list it has nothing to forget. */
 const forgetAt = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   { url, self }: ClusterView,
   { id, token }: { readonly id: string; readonly token: string },
 ): Promise<readonly { readonly node: string; readonly error: RollcallError }[]> => {
   try {
-    await context.change(`made ${self.name} forget the node`, context.clientOf([url]).forgetNode(id, token))
+    await terminal.change(`made ${self.name} forget the node`, connection.clientOf([url]).forgetNode(id, token))
     return []
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error

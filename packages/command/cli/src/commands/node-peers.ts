@@ -3,40 +3,41 @@ import type { Command } from 'commander'
 import { statusStyle } from '../output/style.ts'
 import { table } from '../output/table.ts'
 import { ago } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { healthLines, problemsIn } from '../remote/cluster-health.ts'
 import { countsOf, textOf } from './node-status.ts'
 
 /** `rollcall node peers`: lists the nodes of the cluster from the view of one node. */
 export const nodePeers = (command: Command) => {
   command.description('list the nodes of the cluster from the view of one node')
-  return async (context: Context): Promise<number> => {
-    const cluster = await context.progress('fetching the list of nodes', context.client().cluster())
+  return async ({ terminal, connection }: Invocation): Promise<number> => {
+    const cluster = await terminal.progress('fetching the list of nodes', connection.client().cluster())
     const { nodes } = cluster
     const hasProblems = !cluster.healthy || problemsIn(cluster).length > 0
-    context.result({
+    terminal.result({
       json: nodes,
       quiet: nodes.map(({ name }) => name),
       human: [
         ...table(
           ['NODE', 'STATE', 'READY', 'LAST SEEN', 'ROUND TRIP', 'CLOCK', 'RUNNING', 'URL', 'ID'],
-          nodes.map((node) => row(context, node)),
+          nodes.map((node) => row(terminal, node)),
         ),
-        ...(hasProblems ? healthLines(context, cluster) : []),
+        ...(hasProblems ? healthLines(terminal, cluster) : []),
       ],
     })
     return EXIT.ok
   }
 }
 
-const row = (context: Context, node: ClusterNode): readonly string[] => {
+const row = (terminal: Terminal, node: ClusterNode): readonly string[] => {
   const self = node.self === true
   const offsetMs = numberOf(node, 'clock_offset_ms')
   const roundTripMs = numberOf(node, 'round_trip_ms')
   return [
     textOf(node, 'mode') === 'edge' ? `${node.name} (edge)` : node.name,
-    self ? 'this node' : statusStyle(context.style, textOf(node, 'state') ?? ''),
+    self ? 'this node' : statusStyle(terminal.style, textOf(node, 'state') ?? ''),
     node.ready === true ? 'yes' : 'no',
     self ? '-' : ago(textOf(node, 'last_seen'), Date.now()),
     self || roundTripMs === undefined ? '-' : `${Math.round(roundTripMs)} ms`,

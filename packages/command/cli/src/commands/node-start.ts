@@ -1,6 +1,6 @@
 import type { NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { collect } from '../program/options.ts'
 import { stopWithDev } from '../program/signals.ts'
 
@@ -19,7 +19,7 @@ export const withNodeOptions = (command: Command): Command =>
 /** `rollcall node start`: runs a node until it is stopped. */
 export const nodeStart = (command: Command) => {
   withNodeOptions(command.description('run a node until it is stopped'))
-  return async (_: Context, options: NodeOptions): Promise<number> => {
+  return async (_: Invocation, options: NodeOptions): Promise<number> => {
     stopWithDev()
     // Imported on demand: other commands start faster without the mesh.
     const { runNode } = await import('@rollcall/node')

@@ -3,8 +3,9 @@ import { type Command, Option } from 'commander'
 import { durationMs } from '../agent/duration-option.ts'
 import { statusStyle } from '../output/style.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { type ClusterStatus, healthLines, healthWord } from '../remote/cluster-health.ts'
 import { machineProblems } from '../remote/silent-machines.ts'
@@ -24,32 +25,32 @@ export const nodeStatus = (command: Command) => {
       .argParser(durationMs)
       .conflicts('watch'),
   )
-  return (context: Context, options: Options): Promise<number> =>
-    printAnswer(context, options, async (signal) => {
+  return ({ terminal, connection }: Invocation, options: Options): Promise<number> =>
+    printAnswer(terminal, options, async (signal) => {
       const endMs = performance.now() + (options.wait ?? 0)
       const untilHealthy = async (): Promise<Answer> => {
         while (performance.now() < endMs) {
           // Nodes that start do not answer, or cannot check a token yet.
-          const answer = await fetchStatus(context, signal).catch((error: unknown) => {
+          const answer = await fetchStatus(terminal, connection, signal).catch((error: unknown) => {
             if (!(error instanceof RollcallError)) throw error
           })
           if (answer?.exit === EXIT.ok) return answer
           await pause(systemClock, POLL_MS, signal)
         }
-        return fetchStatus(context, signal)
+        return fetchStatus(terminal, connection, signal)
       }
-      return context.progress(options.wait ? 'waiting for a healthy cluster' : 'fetching the status', untilHealthy())
+      return terminal.progress(options.wait ? 'waiting for a healthy cluster' : 'fetching the status', untilHealthy())
     })
 }
 
-const fetchStatus = async (context: Context, signal: AbortSignal): Promise<Answer> => {
-  const client = context.client()
+const fetchStatus = async (terminal: Terminal, connection: Connection, signal: AbortSignal): Promise<Answer> => {
+  const client = connection.client()
   const [asked] = await Promise.allSettled([client.cluster({ signal })])
-  const problems = await machineProblems(context, asked.status === 'fulfilled' ? asked.value : undefined, signal)
+  const problems = await machineProblems(connection, asked.status === 'fulfilled' ? asked.value : undefined, signal)
   if (asked.status === 'rejected') {
     if (problems.length === 0 || asked.reason?.http === 401) throw asked.reason
     // No node of a new cluster is ready until all are connected, and only their own reasons say which are not.
-    const human = [context.style.red('no node has described the cluster'), ...problems.map((text) => `  ${text}`)]
+    const human = [terminal.style.red('no node has described the cluster'), ...problems.map((text) => `  ${text}`)]
     return { exit: EXIT.failed, json: { healthy: false, reasons: problems }, quiet: ['unhealthy'], human }
   }
   const { healthy, reasons } = asked.value
@@ -64,9 +65,9 @@ const fetchStatus = async (context: Context, signal: AbortSignal): Promise<Answe
       ...facts([
         ...(self === undefined ? [] : nodeFacts(self, problem)),
         ...modelFacts(cluster),
-        ...peerFacts(context, cluster),
+        ...peerFacts(terminal, cluster),
       ]),
-      ...healthLines(context, { ...cluster, reasons }, problems),
+      ...healthLines(terminal, { ...cluster, reasons }, problems),
     ],
   }
 }
@@ -95,9 +96,9 @@ const modelFacts = ({ search_model: model }: ClusterStatus): Facts =>
     ? []
     : [['model', `${model.name}${model.fingerprint && ` (${model.fingerprint})`}: ${model.progress}`]]
 
-const peerFacts = (context: Context, cluster: ClusterStatus): Facts => {
+const peerFacts = (terminal: Terminal, cluster: ClusterStatus): Facts => {
   const { nodes, lag_seconds: lagSeconds } = cluster
-  const { style } = context
+  const { style } = terminal
   const states = ['alive', 'suspect', 'dead'].map((state) => {
     const names = nodes.filter((node) => node.self !== true && node.state === state)
     return names.length === 0 ? undefined : `${names.length} ${statusStyle(style, state)}`

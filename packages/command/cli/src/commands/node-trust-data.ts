@@ -3,25 +3,27 @@ import { join } from 'node:path'
 import { trustData } from '@rollcall/data/files'
 import type { Command } from 'commander'
 import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 
 /** `rollcall node trust-data`: ends the wait of a node with old data (S4e). It needs no token, because that node accepts none. */
-export const nodeTrustData = (command: Command): ((context: Context, options: DataOptions) => Promise<undefined>) => {
+export const nodeTrustData = (
+  command: Command,
+): ((invocation: Invocation, options: DataOptions) => Promise<undefined>) => {
   withDataOptions(
     command.description('let a node that was down for over an hour serve its data, although no other node answers'),
   )
-  return async (context, options) => {
-    const folder = await dataFolder(context, options)
+  return async ({ terminal }, options) => {
+    const folder = await dataFolder(terminal, options)
     if (!existsSync(join(folder, 'store')))
       throw new UsageError(`${folder} has no data of a node; name its data directory with --data.`)
     await trustData(folder)
-    context.result({
+    terminal.result({
       json: { data_dir: folder },
       quiet: [folder],
       human: [`the node in ${folder} goes on without the others within seconds, or at its next start`],
     })
-    context.warn(
+    terminal.warn(
       'until it reaches another node, it accepts the tokens that were revoked while it was down, and follows its old rules',
     )
   }

@@ -14,8 +14,9 @@ import { decideAll } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { allEntities, allTombstones } from '../remote/all-entries.ts'
 import { askAll } from '../remote/ask-all.ts'
 import { ENTITY, findSubjects } from '../remote/find-entity.ts'
@@ -60,7 +61,11 @@ export const remove = (command: Command) => {
     .option('--newer-than <time>', 'maximum time since then, such as 2h')
     .option('--search <text>', 'text in the name, summary, category, tags or URL; not with --deregistered')
   withStrictOption(command)
-  return async (context: Context, texts: readonly string[], options: RemoveOptions): Promise<number> => {
+  return async (
+    { terminal, connection }: Invocation,
+    texts: readonly string[],
+    options: RemoveOptions,
+  ): Promise<number> => {
     const [kind, ...others] = KINDS.filter((one) => options[one] !== undefined)
     if (others.length > 0 || (kind !== undefined) === texts.length > 0)
       throw new UsageError('pass either ids, --unused, --inactive, --deregistered or --watcher')
@@ -77,17 +82,18 @@ export const remove = (command: Command) => {
     if (options.watcher?.trim() === '')
       throw new UsageError('--watcher needs the name that its instances show in observed_by')
     // Fail before the search if the decision cannot be signed.
-    await clusterKey(context, options)
+    await clusterKey(connection, options)
     if (kind === 'unused' && newerThan === undefined && search === undefined)
-      return removeUnused(context, options, context.nowMs() - durationMs(olderThan ?? OLDER_THAN))
-    const found = kind === undefined ? undefined : await findOld(context, kind, options)
-    const subjects = found?.subjects ?? (await findSubjects(context, texts))
+      return removeUnused(terminal, connection, options, Date.now() - durationMs(olderThan ?? OLDER_THAN))
+    const found = kind === undefined ? undefined : await findOld(terminal, connection, kind, options)
+    const subjects = found?.subjects ?? (await findSubjects(terminal, connection, texts))
     for (const id of subjects.flatMap((subject) => parseDeveloperId(subject) ?? []))
-      await confirm(context, options, `removing ${id} ends ${await whatEnds(context, id)}`)
-    const strangers = await unknownSubjects(context, kind === undefined ? subjects : [])
-    const issuedAtMs = Math.max(context.nowMs(), found?.newestMs ?? 0)
+      await confirm(terminal, options, `removing ${id} ends ${await whatEnds(connection, id)}`)
+    const strangers = await unknownSubjects(connection, kind === undefined ? subjects : [])
+    const issuedAtMs = Math.max(Date.now(), found?.newestMs ?? 0)
     const spread = await decideAll(
-      context,
+      terminal,
+      connection,
       options,
       { kind: 'remove', subjects, issuedAtMs },
       (ids) => `stored the removal of ${ids}`,
@@ -104,7 +110,7 @@ export const remove = (command: Command) => {
     // A name or a text can be mistyped. Tidying up by age alone is done if nothing is that old.
     const mustMatch = options.strict === true || (options.watcher ?? search) !== undefined
     const unmatched = subjects.length === 0 && mustMatch ? NO_MATCH : unmatchedOf(strangers)
-    return reportRestriction(context, options, {
+    return reportRestriction(terminal, options, {
       json: { removed: subjects.length },
       quiet: subjects,
       human,
@@ -115,15 +121,21 @@ export const remove = (command: Command) => {
 }
 
 /** Removes all unused entities with one decision, however many they are. Each node finds them itself (C3b). */
-const removeUnused = async (context: Context, options: RemoveOptions, issuedAtMs: number): Promise<number> => {
+const removeUnused = async (
+  terminal: Terminal,
+  connection: Connection,
+  options: RemoveOptions,
+  issuedAtMs: number,
+): Promise<number> => {
   const spread = await decideAll(
-    context,
+    terminal,
+    connection,
     options,
     { kind: 'remove', subjects: [UNUSED], issuedAtMs },
     () => 'stored the removal of unused instances',
   )
   const before = new Date(issuedAtMs).toISOString()
-  return reportRestriction(context, options, {
+  return reportRestriction(terminal, options, {
     spread,
     json: { unused_before: before },
     quiet: [],
@@ -142,11 +154,12 @@ const AHEAD_MAX_MS = 30_000
  * developers are skipped: removing a developer would remove its entities too, even if the developer is deregistered.
  */
 const findOld = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   kind: Kind,
   { olderThan, newerThan, search, watcher }: RemoveOptions,
 ): Promise<{ readonly subjects: readonly Subject[]; readonly newestMs: number }> => {
-  const nowMs = context.nowMs()
+  const nowMs = Date.now()
   const latestMs =
     kind === 'watcher' && olderThan === undefined
       ? Number.POSITIVE_INFINITY
@@ -164,11 +177,11 @@ const findOld = async (
     ;(isWanted ? matching : others).add(String(entity.entity_id))
     if (isWanted) newestMs = Math.max(newestMs, ...CHANGES.map((field) => Date.parse(String(entity[field])) || 0))
   }
-  const answers = await askAll(context, async (client) => {
+  const answers = await askAll(terminal, connection, async (client) => {
     for await (const page of kind === 'deregistered' ? allEntries(client) : allEntities(client)) page.forEach(compare)
   })
   for (const { node, error } of answers)
-    if (error !== undefined) context.note(`ignored the rest of the instances of ${node}: ${error.message}`)
+    if (error !== undefined) terminal.note(`ignored the rest of the instances of ${node}: ${error.message}`)
   return {
     subjects: [...matching].flatMap((id) => (others.has(id) ? [] : (parseEntityId(id) ?? []))),
     newestMs: Math.min(newestMs, nowMs + AHEAD_MAX_MS),

@@ -3,8 +3,9 @@ import type { Command } from 'commander'
 import { healthIn, healthInWords } from '../output/health.ts'
 import { teamAndNameIn } from '../output/service.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { LocalError, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { anyRoute, findService } from '../remote/find-service.ts'
 import { nameMeantBy, resolveOrSuggest } from '../remote/meant-name.ts'
 
@@ -13,18 +14,18 @@ export const resolve = (command: Command) => {
   command
     .description('print the URL of a healthy instance of a service')
     .argument('<service>', 'NAME, TEAM/NAME or HOST/TEAM/NAME')
-  return async (context: Context, text: string): Promise<undefined> => {
-    const answer = await context.progress('resolving', resolved(context, text))
-    context.result({ json: answer, quiet: [String(answer.entity_id)], human: linesOf(answer) })
+  return async ({ terminal, connection }: Invocation, text: string): Promise<undefined> => {
+    const answer = await terminal.progress('resolving', resolved(terminal, connection, text))
+    terminal.result({ json: answer, quiet: [String(answer.entity_id)], human: linesOf(answer) })
   }
 }
 
-const resolved = async (context: Context, text: string): Promise<JsonObject> => {
+const resolved = async (terminal: Terminal, connection: Connection, text: string): Promise<JsonObject> => {
   const fqan = parseFqan(text)
-  if (fqan !== undefined) return resolveOrSuggest(context.client(), fqan)
-  const service = await findService(context, text, [400, 404])
+  if (fqan !== undefined) return resolveOrSuggest(connection.client(), fqan)
+  const service = await findService(terminal, connection, text, [400, 404])
   if (service === undefined) {
-    const meant = await nameMeantBy(context.client(), text)
+    const meant = await nameMeantBy(connection.client(), text)
     const hint =
       meant === undefined ? 'expected NAME, TEAM/NAME or HOST/TEAM/NAME' : `did you mean ${quoteText(meant)}?`
     throw new UsageError(`no service has the name ${text}; ${hint}`)

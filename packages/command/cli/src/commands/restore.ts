@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { withBackups } from '../local/backup-failure.ts'
 import { type DataOptions, dataFolder, withDataOptions } from '../local/data-folder.ts'
 import { shellQuote } from '../output/shell-quote.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall restore`: restores the data directory of a stopped node from a backup. Never deletes existing data. */
 export const restore = (command: Command) => {
@@ -10,19 +10,19 @@ export const restore = (command: Command) => {
     .argument('<file>', 'backup file')
     .option('--force', 'move existing data aside')
   return async (
-    context: Context,
+    { terminal }: Invocation,
     text: string,
     options: DataOptions & { readonly force?: boolean },
   ): Promise<undefined> => {
-    const file = context.path(text, 'the backup file')
-    const folder = await dataFolder(context, options)
+    const file = terminal.path(text, 'the backup file')
+    const folder = await dataFolder(terminal, options)
     const replace = options.force === true
     const restored = await withBackups(({ restoreBackup }) =>
-      context.progress(`restoring ${folder}`, restoreBackup(file, folder, { replace })),
+      terminal.progress(`restoring ${folder}`, restoreBackup(file, folder, { replace })),
     )
     const { nodeId, madeAt, hasKey, rows, movedTo, members } = restored
-    context.changed(`restored ${folder}`)
-    context.result({
+    terminal.changed(`restored ${folder}`)
+    terminal.result({
       json: {
         data_dir: folder,
         node_id: nodeId,
@@ -35,18 +35,18 @@ export const restore = (command: Command) => {
       quiet: [folder],
       human: [`restored ${folder} from the backup of ${madeAt}: node ${nodeId}, ${rows} rows`],
     })
-    if (movedTo !== undefined) context.note(`the previous data was moved to ${movedTo}`)
+    if (movedTo !== undefined) terminal.note(`the previous data was moved to ${movedTo}`)
     if (!hasKey)
-      context.note('the backup contains no key: the node keeps the key in its data directory or creates a new one')
-    context.note('if another node is left, start this one: the first sync applies all changes since the backup')
+      terminal.note('the backup contains no key: the node keeps the key in its data directory or creates a new one')
+    terminal.note('if another node is left, start this one: the first sync applies all changes since the backup')
     if (members.length === 0)
-      context.warn(
+      terminal.warn(
         'the backup knows no other node; if the cluster has any now, start this one with --join and the mesh address of one, or it runs alone without their policy',
       )
-    context.warn(
+    terminal.warn(
       `if no other node is left, all changes after ${madeAt} are lost: the tokens and secrets that were revoked or replaced since the backup work again, tools that were disabled run again, and later teams, tokens, bans, rules and approvals are gone`,
     )
-    context.warn(
+    terminal.warn(
       'without another node, a policy that was applied after the backup is gone too, so this node follows the earlier one, or its own settings, until you repeat `rollcall cluster apply FILE`',
     )
     const data = `--data ${shellQuote(folder)}`
@@ -62,6 +62,6 @@ export const restore = (command: Command) => {
       '  - repeat the later revocations, rotations, bans, rules, approvals and `team create`',
       `  - for each new node: rollcall cluster invite ${data}`,
     ])
-      context.note(line)
+      terminal.note(line)
   }
 }

@@ -7,7 +7,7 @@ import { withProfileOptions } from '../agent/profile-options.ts'
 import type { RunOptions } from '../agent/run.ts'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { type FleetOptions, isFleet, withFleetOptions } from '../fleet/options.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { groupOptions } from '../program/option-groups.ts'
 import { stopWithDev } from '../program/signals.ts'
 import { keepHeapSmall } from '../program/small-heap.ts'
@@ -66,19 +66,23 @@ export const run = (command: Command) => {
   withFleetOptions(command)
   groupOptions(command, OPTION_GROUPS)
   // Other commands start faster without the watcher.
-  return async (context: Context, words: readonly string[], options: RunOptions & FleetOptions): Promise<number> => {
+  return async (
+    { terminal, connection }: Invocation,
+    words: readonly string[],
+    options: RunOptions & FleetOptions,
+  ): Promise<number> => {
     stopWithDev()
-    context.forgoAdminToken()
+    connection.forgoAdminToken()
     if (!isFleet(options)) {
       const { runOne } = await import('../agent/run.ts')
       limitYoungGeneration(YOUNG_MEBIBYTES)
-      return runOne(context, words, { ...command.parent?.opts(), ...options })
+      return runOne(terminal, connection, words, { ...command.parent?.opts(), ...options })
     }
     // This comes first, because loading the watcher would already grow the heap.
     keepHeapSmall()
     const { runFleet } = await import('../fleet/run.ts')
     limitYoungGeneration(YOUNG_MEBIBYTES)
-    return runFleet(context, words, options)
+    return runFleet(terminal, connection, words, options)
   }
 }
 

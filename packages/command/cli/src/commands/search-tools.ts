@@ -3,8 +3,9 @@ import { RollcallError } from '@rollcall/client'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
 import { describeTool } from '../call/tool-id.ts'
 import { shellQuote } from '../output/shell-quote.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { Answer } from '../remote/answer.ts'
 
 interface ToolSearch {
@@ -18,7 +19,8 @@ interface ToolSearch {
 const PAGE = 50
 
 export const searchTools = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   { words, limit, service }: ToolSearch,
   signal: AbortSignal,
 ): Promise<Answer> => {
@@ -31,31 +33,31 @@ export const searchTools = async (
       ...(tools.length > 0 && { offset: String(tools.length) }),
       ...(service !== undefined && { service }),
     })
-    page = await context.progress('searching', context.client().read(`/v1/tools?${query}`, { signal }))
+    page = await terminal.progress('searching', connection.client().read(`/v1/tools?${query}`, { signal }))
     tools.push(...(Array.isArray(page.tools) ? page.tools.filter(isJsonObject) : []))
   } while (page.next_offset === tools.length && tools.length < (limit ?? 0))
   const json: JsonObject = { ...page, tools }
   const note = json.next_offset === undefined ? json.note : 'There are more tools. Raise --limit, or search with words.'
-  if (json.complete === false) context.warn('results may be incomplete; the node is still indexing tools')
+  if (json.complete === false) terminal.warn('results may be incomplete; the node is still indexing tools')
   return {
     exit: EXIT.ok,
     json,
     quiet: tools.map(({ id }) => String(id)),
-    human: tools.length === 0 ? ['no results'] : tools.flatMap((tool) => linesOf(context, tool)),
-    notes: [...(typeof note === 'string' ? [note] : []), ...(await refusalAmong(context, tools, signal))],
+    human: tools.length === 0 ? ['no results'] : tools.flatMap((tool) => linesOf(terminal, tool)),
+    notes: [...(typeof note === 'string' ? [note] : []), ...(await refusalAmong(connection, tools, signal))],
   }
 }
 
 /** Says why the best tool that is not callable is not. The others mostly have the same reason. */
 const refusalAmong = async (
-  context: Context,
+  connection: Connection,
   tools: readonly JsonObject[],
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   const refused = tools.find(({ callable }) => callable === false)
   if (refused === undefined) return []
   try {
-    const { reason, remedy, service } = await describeTool(context, String(refused.id), signal)
+    const { reason, remedy, service } = await describeTool(connection, String(refused.id), signal)
     if (typeof reason !== 'string') return []
     if (typeof remedy === 'string') return [`${refused.id} is not callable: ${reason}. ${remedy}`]
     if (reason.includes('missing token')) return [reason, 'set ROLLCALL_TOKEN or pass --token.']
@@ -71,7 +73,7 @@ const refusalAmong = async (
 }
 
 /** A table of these texts would be wider than a terminal. */
-const linesOf = ({ style }: Context, { id, signature, summary, callable, read_only }: JsonObject): string[] => [
+const linesOf = ({ style }: Terminal, { id, signature, summary, callable, read_only }: JsonObject): string[] => [
   `${style.bold(String(id))}  ${callable ? 'callable' : 'not callable through a node'}${read_only ? ', read-only' : ''}`,
   `  ${signature}`,
   ...(summary ? [`  ${summary}`] : []),

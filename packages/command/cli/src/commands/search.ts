@@ -5,9 +5,10 @@ import { callsInWords, countsInWords, healthIn, painted, stateOfService } from '
 import { fullNameOf } from '../output/service.ts'
 import { listNotes, serviceTable } from '../output/service-table.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { collect, count, typeOption } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { agreement, askAll } from '../remote/ask-all.ts'
 import { searchTools } from './search-tools.ts'
@@ -71,7 +72,7 @@ export const search = (command: Command) => {
     new Option('--tools', 'find single tools of running services: 5, or up to 50 with --limit').conflicts(ofEntities),
   )
   withWatchOption(command)
-  return (context: Context, words: readonly string[], options: Options): Promise<number> => {
+  return ({ terminal, connection }: Invocation, words: readonly string[], options: Options): Promise<number> => {
     const {
       status,
       category,
@@ -87,10 +88,10 @@ export const search = (command: Command) => {
     } = options
     if (options.tools === true) {
       const asked = { words, service, limit: command.getOptionValueSource('limit') === 'default' ? undefined : limit }
-      return printAnswer(context, options, (signal) => searchTools(context, asked, signal))
+      return printAnswer(terminal, options, (signal) => searchTools(terminal, connection, asked, signal))
     }
     // Programs that read the output expect every entity.
-    const isGrouped = options.group ?? !(options.instances === true || context.json || context.quiet)
+    const isGrouped = options.group ?? !(options.instances === true || terminal.json || terminal.quiet)
     const query: SearchQuery = {
       query: words.join(' '),
       tags,
@@ -107,12 +108,14 @@ export const search = (command: Command) => {
       ...(isGrouped ? { group: 'service' } : {}),
       ...(type === undefined ? {} : { type }),
     }
-    const client = context.client()
-    const isList = isGrouped && !context.json && !context.quiet && isUnfiltered(query)
-    return printAnswer(context, options, async (signal) => {
-      if (options.allNodes === true) return everywhere(context, query)
-      const implied = isGrouped && !context.json && !context.quiet
-      return isList ? list(context, client, limit, signal) : here(context, client, { ...query, limit, implied }, signal)
+    const client = connection.client()
+    const isList = isGrouped && !terminal.json && !terminal.quiet && isUnfiltered(query)
+    return printAnswer(terminal, options, async (signal) => {
+      if (options.allNodes === true) return everywhere(terminal, connection, query)
+      const implied = isGrouped && !terminal.json && !terminal.quiet
+      return isList
+        ? list(terminal, client, limit, signal)
+        : here(terminal, client, { ...query, limit, implied }, signal)
     })
   }
 }
@@ -120,9 +123,14 @@ export const search = (command: Command) => {
 const isUnfiltered = ({ limit: _, group: __, ...filters }: SearchQuery): boolean =>
   Object.values(filters).every((value) => String(value) === '')
 
-const list = async (context: Context, client: RollcallClient, limit: number, signal: AbortSignal): Promise<Answer> => {
+const list = async (
+  terminal: Terminal,
+  client: RollcallClient,
+  limit: number,
+  signal: AbortSignal,
+): Promise<Answer> => {
   const query = { implied: true, sort: 'worst', idle: false, limit: Math.min(limit, LISTED_MAX) } as const
-  const page = await context.progress('listing', client.services(query, { signal }))
+  const page = await terminal.progress('listing', client.services(query, { signal }))
   // The node sorts by health, so a long list would end before the healthy services that are not callable.
   const isCut = page.not_callable !== undefined && page.total > page.services.length
   const blocked = isCut ? (await client.services({ ...query, callable: false }, { signal })).services : []
@@ -132,7 +140,7 @@ const list = async (context: Context, client: RollcallClient, limit: number, sig
     exit: EXIT.ok,
     json: {},
     quiet: [],
-    human: services.length === 0 ? ['no results'] : serviceTable(context, services),
+    human: services.length === 0 ? ['no results'] : serviceTable(terminal, services),
     notes: listNotes({ ...page, services }),
     version: JSON.stringify(
       services.map(({ service_id, state, counts, cause, calls }) => [service_id, state, counts, cause, calls]),
@@ -155,7 +163,7 @@ const parseStatus = (text: string): Status | 'any' => {
 }
 
 const here = async (
-  context: Context,
+  terminal: Terminal,
   client: RollcallClient,
   { limit, ...query }: SearchQuery & { readonly limit: number },
   signal: AbortSignal,
@@ -166,7 +174,7 @@ const here = async (
   // A page can have fewer hits than requested, or none, if entities left while the node answered.
   for (let cursor: string | undefined; hits.length < limit; cursor = last.next_cursor) {
     const page = { ...query, limit: limit - hits.length, ...(cursor === undefined ? {} : { cursor }) }
-    last = await context.progress('searching', client.search(page, { signal }))
+    last = await terminal.progress('searching', client.search(page, { signal }))
     if (!last.complete) incomplete ??= last
     hits.push(...last.results.slice(0, limit - hits.length))
     if (last.next_cursor === undefined || last.next_cursor === cursor) break
@@ -178,8 +186,8 @@ const here = async (
   // A search finds only what runs, and whoever types the name of a service wants to see that it is down.
   const named = isName ? await client.service(words, { limit: 1 }, { signal }).catch(unlessRefused) : undefined
   const typo = hits.length === 0 && query.tool !== undefined ? [ONE_TOOL] : []
-  if (context.quiet && !complete)
-    context.warn('the results are incomplete: a link did not answer, or the node is still indexing tools')
+  if (terminal.quiet && !complete)
+    terminal.warn('the results are incomplete: a link did not answer, or the node is still indexing tools')
   return {
     exit: EXIT.ok,
     json: {
@@ -190,7 +198,7 @@ const here = async (
       ...(last?.weak ? { weak: true } : {}),
     },
     quiet: hits.map(({ entity_id }) => entity_id),
-    human: named ? serviceTable(context, [named]) : hits.length === 0 ? ['no results'] : hitTable(context, hits),
+    human: named ? serviceTable(terminal, [named]) : hits.length === 0 ? ['no results'] : hitTable(terminal, hits),
     notes: named ? [] : [...hitNotes(hits.length, last), ...typo, ...(query.federated ? linkNotes(links, hits) : [])],
   }
 }
@@ -220,7 +228,7 @@ const linkNotes = (links: SearchPage['links'], hits: readonly SearchHit[]): read
   ]
 }
 
-const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string[] => {
+const hitTable = (terminal: Terminal, hits: readonly SearchHit[]): readonly string[] => {
   const hasTools = hits.some((hit) => hit.matched_tools !== undefined)
   const hasLinks = hits.some((hit) => hit.registry !== undefined)
   return table(
@@ -235,19 +243,19 @@ const hitTable = (context: Context, hits: readonly SearchHit[]): readonly string
       'ID',
     ],
     hits.map((hit) => [
-      marked(context, hit.service === undefined ? (hit.name ?? '') : fullNameOf(hit.service), hit.matched),
+      marked(terminal, hit.service === undefined ? (hit.name ?? '') : fullNameOf(hit.service), hit.matched),
       ...(hasLinks ? [hit.registry?.name ?? '(this)'] : []),
       ...(hasTools ? [hit.matched_tools?.map(({ name }) => cutText(name, TOOL_CHARS_MAX)).join(',') ?? ''] : []),
-      statusText(context, hit),
+      statusText(terminal, hit),
       hit.category ?? '',
-      marked(context, hit.tags?.join(',') ?? '', hit.matched),
+      marked(terminal, hit.tags?.join(',') ?? '', hit.matched),
       urlText(hit),
       hit.service?.service_id ?? hit.entity_id,
     ]),
   )
 }
 
-const statusText = ({ style }: Context, hit: SearchHit): string =>
+const statusText = ({ style }: Terminal, hit: SearchHit): string =>
   hit.service === undefined
     ? painted(style, healthIn(hit).is)
     : painted(style, stateOfService(hit.service), countsInWords(hit.service)) + callsInWords(style, hit.service)
@@ -259,15 +267,15 @@ const urlText = ({ entity_url: url, service }: SearchHit): string => {
 }
 
 /** The text with the words that the query matched in bold. */
-const marked = ({ style }: Context, text: string, words: readonly string[] = []): string =>
+const marked = ({ style }: Terminal, text: string, words: readonly string[] = []): string =>
   text.replace(/[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu, (word) => (words.includes(word) ? style.bold(word) : word))
 
-const everywhere = async (context: Context, query: SearchQuery): Promise<Answer> => {
-  const answers = await askAll(context, (client) => client.search(query))
+const everywhere = async (terminal: Terminal, connection: Connection, query: SearchQuery): Promise<Answer> => {
+  const answers = await askAll(terminal, connection, (client) => client.search(query))
   const { agree, sentence } = agreement(answers, ({ answer, error }) =>
     JSON.stringify(answer?.results.map(hitView) ?? error?.code),
   )
-  const { style } = context
+  const { style } = terminal
   return {
     exit: agree ? EXIT.ok : EXIT.failed,
     json: {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { changeRules } from '../remote/rules.ts'
 
@@ -19,7 +19,7 @@ export const serviceAllow = (command: Command) => {
     .option('--open', 'remove all these rules, so that the instances decide again who may call')
   withStrictOption(command)
   return (
-    context: Context,
+    { terminal, connection }: Invocation,
     target: string,
     teams: readonly string[],
     { remove, open, ...options }: Options,
@@ -27,7 +27,8 @@ export const serviceAllow = (command: Command) => {
     if (open && (remove || teams.length > 0)) throw new UsageError('--open takes no teams, and no --remove')
     if (open)
       return changeRules(
-        context,
+        terminal,
+        connection,
         { action: 'open', target },
         `${target} is open to all whom its instances allow`,
         options,
@@ -35,6 +36,6 @@ export const serviceAllow = (command: Command) => {
     if (teams.length === 0) throw new UsageError('name at least one team, or callers for every token that may call')
     const names = teams.flatMap((team) => team.split(',')).filter(Boolean)
     const done = remove ? `removed the rule for ${names.join(', ')}` : `allowed ${target} to ${names.join(', ')}`
-    return changeRules(context, { action: remove ? 'disallow' : 'allow', target, names }, done, options)
+    return changeRules(terminal, connection, { action: remove ? 'disallow' : 'allow', target, names }, done, options)
   }
 }

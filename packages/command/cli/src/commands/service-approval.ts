@@ -4,7 +4,8 @@ import { adminClient, adminToken, withTokenOption } from '../credentials/admin-t
 import { counted } from '../output/counted.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 /** `rollcall service approval`: turns approval on or off for the cluster, or lists what waits. */
 export const serviceApproval = (command: Command) => {
@@ -15,15 +16,15 @@ export const serviceApproval = (command: Command) => {
   )
   withStrictOption(command)
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     state: 'on' | 'off' | undefined,
     options: StrictOptions,
   ): Promise<number | undefined> => {
-    if (state === undefined) return listWaiting(context)
-    const token = await adminToken(context, 'Changing approval')
-    const answer = await context.change(
+    if (state === undefined) return listWaiting(terminal, connection)
+    const token = await adminToken(connection, 'Changing approval')
+    const answer = await terminal.change(
       `turned approval ${state}`,
-      adminClient(context, token).requireApproval(state === 'on', token),
+      adminClient(connection, token).requireApproval(state === 'on', token),
     )
     const skills = answer.skills ? ` and ${counted(answer.skills, 'skill')}` : ''
     const approved = `approved ${counted(answer.tools, 'tool')}${skills} of ${counted(answer.services, 'service')}, as they run now`
@@ -33,15 +34,15 @@ export const serviceApproval = (command: Command) => {
         : answer.was_required
           ? 'approval was on already'
           : `approval is on; ${approved}`
-    return reportRestriction(context, options, { spread: answer, json: answer, quiet: [state], human: [line] })
+    return reportRestriction(terminal, options, { spread: answer, json: answer, quiet: [state], human: [line] })
   }
 }
 
-const listWaiting = async (context: Context): Promise<undefined> => {
-  const answer = (await context.client().read('/v1/approvals')) as unknown as ApprovalsJson
+const listWaiting = async (terminal: Terminal, connection: Connection): Promise<undefined> => {
+  const answer = (await connection.client().read('/v1/approvals')) as unknown as ApprovalsJson
   const rows = answer.services.map(({ service, waiting }) => [service, counted(waiting, 'definition')])
   const none = answer.required ? 'approval is on, and nothing waits' : 'approval is off'
-  context.result({
+  terminal.result({
     json: answer,
     quiet: answer.services.map(({ service }) => service),
     human: rows.length === 0 ? [none] : table(['SERVICE', 'WAITING'], rows),

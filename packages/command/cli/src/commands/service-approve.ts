@@ -8,7 +8,7 @@ import { type ConfirmOptions, canAsk, confirm } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
 import { requireDone, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { changeLines } from '../output/tools.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 
 interface Options extends ConfirmOptions, StrictOptions {
@@ -27,14 +27,14 @@ export const serviceApprove = (command: Command) => {
     .option('--expect <hash>', 'approve only if the waiting definitions are the same as in that dry run')
     .option('--yes', 'approve whatever waits, without asking; a script needs this or --expect')
   withStrictOption(command)
-  return async (context: Context, target: string, options: Options): Promise<undefined> => {
-    const token = await adminToken(context, 'Approving')
-    const client = adminClient(context, token)
+  return async ({ terminal, connection }: Invocation, target: string, options: Options): Promise<undefined> => {
+    const token = await adminToken(connection, 'Approving')
+    const client = adminClient(connection, token)
     const { required, id, definitions, others } = await waitingIn(client, target)
     const fingerprints = definitions.map(({ fingerprint }) => fingerprint)
     const hash = createHash('sha256').update(fingerprints.toSorted().join()).digest('hex').slice(0, 32)
     const finish = (approved: number, line: string): undefined =>
-      void context.result({ json: { approved, hash, definitions }, quiet: [hash], human: [line] })
+      void terminal.result({ json: { approved, hash, definitions }, quiet: [hash], human: [line] })
     if (definitions.length === 0 && others > 0)
       throw new CommandError({
         code: 'tool_not_found',
@@ -51,22 +51,22 @@ export const serviceApprove = (command: Command) => {
     }))
     // They come last, so that a long difference does not push them off the screen.
     const warnings = definitions.flatMap(({ name, warnings = [] }) =>
-      warnings.map((text) => context.style.bold(revealed(`warning: ${name}: ${text}`))),
+      warnings.map((text) => terminal.style.bold(revealed(`warning: ${name}: ${text}`))),
     )
-    if (!context.json && !context.quiet)
-      for (const line of [...changeLines({ changes }, context.style), ...warnings, '']) context.line(line)
+    if (!terminal.json && !terminal.quiet)
+      for (const line of [...changeLines({ changes }, terminal.style), ...warnings, '']) terminal.line(line)
     if (options.dryRun) return finish(0, `to approve exactly this, repeat the command with --expect ${hash}`)
     if ((options.expect ?? hash) !== hash) throw new CommandError(OTHERS_WAIT)
-    if (options.expect === undefined && !options.yes && !canAsk(context))
+    if (options.expect === undefined && !options.yes && !canAsk(terminal))
       throw new UsageError(
         `nothing was approved, because nobody has agreed to these definitions; pass --expect ${hash} for exactly these, or --yes for whatever waits`,
       )
-    await confirm(context, options, `approving ${counted(definitions.length, 'definition')}`)
+    await confirm(terminal, options, `approving ${counted(definitions.length, 'definition')}`)
     let approved = 0
     let spread: ConfirmationJson = {}
     for (let at = 0; at < fingerprints.length; at += AT_ONCE) {
       const request = client.approve(id, fingerprints.slice(at, at + AT_ONCE), token)
-      const answer = await context.change(`approved definitions of ${target}`, request, (one) => one.approved > 0)
+      const answer = await terminal.change(`approved definitions of ${target}`, request, (one) => one.approved > 0)
       approved += answer.approved
       spread = answer
     }
@@ -77,7 +77,7 @@ export const serviceApprove = (command: Command) => {
         message: `${definitions.length - approved} of the definitions no longer wait`,
         remedy: 'Repeat the command to see whether new ones do.',
       })
-    requireDone(context, options, { spread })
+    requireDone(terminal, options, { spread })
   }
 }
 

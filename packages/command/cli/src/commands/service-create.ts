@@ -7,8 +7,9 @@ import { durationMs } from '../agent/duration-option.ts'
 import { registrationToken, withTokenOption } from '../credentials/admin-token.ts'
 import { developerInUse, teamInUse } from '../credentials/developer.ts'
 import { fullNameOf, mcpNameOption, rivalLine, secretViews } from '../output/service.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 const TEAM_HINT =
   'for a name that only you can have, use the token of a team, or give your key a team name: `rollcall developer register --name NAME --handle TEAM`'
@@ -27,31 +28,31 @@ export const serviceCreate = (command: Command) => {
       .addOption(mcpNameOption()),
   )
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     name: string,
     options: { readonly expire?: number; readonly mcpName?: string },
   ): Promise<undefined> => {
     const problem = nameProblem(foldText(name))
     if (problem !== undefined) throw new UsageError(`invalid name ${quoteText(name)}: ${problem}.`)
-    const token = registrationToken(context)
-    if (teamInUse(context) === undefined) await createMissingKey(context)
-    const developer = await developerInUse(context)
+    const token = registrationToken(connection)
+    if (teamInUse(connection) === undefined) await createMissingKey(terminal, connection)
+    const developer = await developerInUse(connection)
     const expiry = options.expire === undefined ? {} : { expireMs: options.expire }
-    const yielding = await ownHolders(context.client(), developer.id, foldText(name))
-    context.ifUnfinished(
+    const yielding = await ownHolders(connection.client(), developer.id, foldText(name))
+    terminal.ifUnfinished(
       `Nobody has its secret. \`rollcall service rotate ${name} --overlap 0\` prints a new one. If there is no such service, repeat this command.`,
     )
-    const created = await context.change(
+    const created = await terminal.change(
       `created the service ${name}`,
       developer.createService(name, { ...token, ...expiry, ...(options.mcpName && { mcpName: options.mcpName }) }),
     )
     const { service } = created
     const notes = service.developer_handle === undefined ? [TEAM_HINT] : []
-    await context.secret({ ...secretViews(context, created, `Created the service ${fullNameOf(service)}.`), notes })
+    await terminal.secret({ ...secretViews(connection, created, `Created the service ${fullNameOf(service)}.`), notes })
     const rival = rivalLine(service)
-    if (rival !== undefined) context.warn(rival)
+    if (rival !== undefined) terminal.warn(rival)
     if (yielding.length > 0)
-      context.warn(
+      terminal.warn(
         `the name ${service.name} no longer reaches your instances outside the service: ${yielding.join(', ')}`,
       )
   }
@@ -77,10 +78,10 @@ const ownHolders = async (client: RollcallClient, developerId: string, name: str
   return [...new Set(own.map(({ entity_id: id }) => String(id)))]
 }
 
-const createMissingKey = async (context: Context): Promise<void> => {
-  const stored = await readKeyFile(context.keyPath)
+const createMissingKey = async (terminal: Terminal, connection: Connection): Promise<void> => {
+  const stored = await readKeyFile(connection.keyFile.path)
   if (stored.ok || stored.code !== 'not_found') return
-  const written = await writeKeyFile(context.keyPath, keyPairOf(generateSeed()))
+  const written = await writeKeyFile(connection.keyFile.path, keyPairOf(generateSeed()))
   if (written.ok)
-    context.printError(`created a new key in ${resolve(context.keyPath)}; keep this file, it owns the service`)
+    terminal.printError(`created a new key in ${resolve(connection.keyFile.path)}; keep this file, it owns the service`)
 }

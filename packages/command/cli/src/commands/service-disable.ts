@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { type ConfirmOptions, withYesOption } from '../output/confirm.ts'
 import { type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { changeRules } from '../remote/rules.ts'
 
 interface Options extends StrictOptions, ConfirmOptions {
@@ -15,6 +15,10 @@ export const serviceDisable = (command: Command) => {
     .argument('<service>', 'TEAM/NAME, TEAM/NAME:TOOL with * for any characters, or TEAM/*')
     .option('--reason <text>', 'shown to callers and readers')
   withYesOption(withStrictOption(command))
-  return (context: Context, target: string, { reason = '', ...options }: Options): Promise<number> =>
-    changeRules(context, { action: 'disable', target, reason }, `disabled ${target}`, options)
+  return (
+    { terminal, connection }: Invocation,
+    target: string,
+    { reason = '', ...options }: Options,
+  ): Promise<number> =>
+    changeRules(terminal, connection, { action: 'disable', target, reason }, `disabled ${target}`, options)
 }

@@ -11,9 +11,10 @@ import { fullNameOf, rivalLine, SERVICE_ARGUMENT } from '../output/service.ts'
 import { facts, table } from '../output/table.ts'
 import { span } from '../output/time.ts'
 import { briefToolLines, type ToolsAnswer } from '../output/tools.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { collect, count } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 import { ownersClient } from '../remote/find-entity.ts'
 import { rulesOf } from '../remote/rules.ts'
@@ -38,27 +39,33 @@ export const serviceInfo = (command: Command) => {
       .option('--label <key:value>', 'only instances with this label; repeatable', collect)
       .option('--offset <n>', `instances to skip, for a service with more than ${PAGE}`, count),
   )
-  return showService
+  return ({ terminal, connection }: Invocation, name: string, options: Options): Promise<number> =>
+    showService(terminal, connection, name, options)
 }
 
 /** Returns the exit code. */
-export const showService = async (context: Context, name: string, options: Options): Promise<number> => {
-  const client = await ownersClient(context)
-  return printAnswer(context, options, async (signal) => {
+export const showService = async (
+  terminal: Terminal,
+  connection: Connection,
+  name: string,
+  options: Options,
+): Promise<number> => {
+  const client = await ownersClient(connection)
+  return printAnswer(terminal, options, async (signal) => {
     const service = await client.service(name, { ...options, labels: options.label ?? [], limit: PAGE }, { signal })
     const { instances, instances_total: total } = service
     const rules = service.developer_handle === undefined ? undefined : await rulesOf(client, service.service_id)
     const hasRules = ruleFacts(rules).length > 0
     const isFiltered = options.version !== undefined || options.label !== undefined
     const unoffered = isFiltered ? undefined : unofferedWarning(service, rules)
-    const offer = context.json || context.quiet ? [] : await offerFacts(context, client, service)
+    const offer = terminal.json || terminal.quiet ? [] : await offerFacts(terminal, connection, client, service)
     return {
       exit: EXIT.ok,
       json: hasRules ? { ...service, rules } : service,
       quiet: [service.status],
       human: [
-        headline(context, service),
-        ...(instances.length === 0 ? [] : ['', ...instanceTable(context, instances)]),
+        headline(terminal, service),
+        ...(instances.length === 0 ? [] : ['', ...instanceTable(terminal, instances)]),
         '',
         ...facts([...offer, ...serviceFacts(service, rules, unoffered)]),
       ],
@@ -67,18 +74,19 @@ export const showService = async (context: Context, name: string, options: Optio
   })
 }
 
-const headline = ({ style }: Context, service: ServiceDetail): string =>
+const headline = ({ style }: Terminal, service: ServiceDetail): string =>
   `${fullNameOf(service)}  ${painted(style, stateOfService(service))}${callsInWords(style, service)}, ${countsInWords(service)}${service.instances.length === 0 && service.cause ? `; ${service.cause}` : ''}`
 
 type Fact = readonly [name: string, value: string | undefined]
 
 /** What a caller wants to know: the purpose, whether they can use the service, and its tools. */
 const offerFacts = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   client: RollcallClient,
   service: ServiceDetail,
 ): Promise<readonly Fact[]> => {
-  const [use, tools] = await Promise.all([useSentence(context, service), toolsOf(context, client, service)])
+  const [use, tools] = await Promise.all([useSentence(connection, service), toolsOf(terminal, client, service)])
   return [
     ['summary', revealed(firstSentence(service.summary ?? '', SUMMARY_CHARS_MAX))],
     ['for you', use],
@@ -87,7 +95,7 @@ const offerFacts = async (
 }
 
 const toolsOf = async (
-  { style }: Context,
+  { style }: Terminal,
   client: RollcallClient,
   { service_id: id, tools_count: count }: ServiceDetail,
 ): Promise<readonly string[]> => {
@@ -164,7 +172,7 @@ const labelsOf = ({ labels }: Entity): string =>
     .join(', ')
 
 /** Leaves out the columns that no instance fills. */
-const instanceTable = ({ style }: Context, instances: readonly Entity[]): readonly string[] => {
+const instanceTable = ({ style }: Terminal, instances: readonly Entity[]): readonly string[] => {
   const all: Readonly<Record<string, (instance: Entity) => string>> = {
     URL: ({ entity_url: url }) => url ?? '',
     STATE: (instance) => painted(style, healthIn(instance).is, healthInWords(healthIn(instance))),

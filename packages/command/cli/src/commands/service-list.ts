@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import { callsInWords, countsInWords, stateOfService } from '../output/health.ts'
 import { fullNameOf } from '../output/service.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { printAnswer, type WatchOptions, withWatchOption } from '../remote/answer.ts'
 
@@ -20,9 +20,9 @@ export const serviceList = (command: Command) => {
       .option('--developer <team>', 'only services of the team with this name or id')
       .option('--implied', 'also list services that nobody created, such as those registered without a team'),
   )
-  return (context: Context, options: Options): Promise<number> => {
-    const client = context.client()
-    return printAnswer(context, options, async (signal) => {
+  return ({ terminal, connection }: Invocation, options: Options): Promise<number> => {
+    const client = connection.client()
+    return printAnswer(terminal, options, async (signal) => {
       const found = new Map<string, Service>()
       for (let offset = 0, total = 1; offset < total; offset += PAGE) {
         const page = await client.services({ ...options, limit: PAGE, offset }, { signal })
@@ -33,7 +33,7 @@ export const serviceList = (command: Command) => {
       const rows = services.map((service) => [
         service.name,
         service.developer_handle ?? service.developer_id,
-        stateInWords(stateOfService(service)) + callsInWords(context.style, service),
+        stateInWords(stateOfService(service)) + callsInWords(terminal.style, service),
         countsInWords(service),
         service.versions.join(', '),
       ])

@@ -2,16 +2,16 @@ import type { Command } from 'commander'
 import { developerInUse } from '../credentials/developer.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { SERVICE_ARGUMENT } from '../output/service.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall service remove`: removes a service of the current key. */
 export const serviceRemove = (command: Command) => {
   command.description('remove a service and end its instances').argument('<service>', SERVICE_ARGUMENT)
   withStrictOption(command)
-  return async (context: Context, name: string, options: StrictOptions): Promise<number> => {
-    const developer = await developerInUse(context)
-    const answer = await context.change(`removed the service ${name}`, developer.removeService(name))
-    return reportRestriction(context, options, {
+  return async ({ terminal, connection }: Invocation, name: string, options: StrictOptions): Promise<number> => {
+    const developer = await developerInUse(connection)
+    const answer = await terminal.change(`removed the service ${name}`, developer.removeService(name))
+    return reportRestriction(terminal, options, {
       spread: answer,
       json: answer,
       quiet: [String(answer.service_id)],

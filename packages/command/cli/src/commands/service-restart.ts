@@ -1,7 +1,7 @@
 import type { RestartJson } from '@rollcall/answers'
 import type { Command } from 'commander'
 import { adminClient, adminToken, withTokenOption } from '../credentials/admin-token.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 
 /** `rollcall service restart`: ends the sessions and processes of one service. Succeeds once every instance has restarted. */
@@ -9,13 +9,13 @@ export const serviceRestart = (command: Command) => {
   withTokenOption(
     command.description('end the sessions and processes of a callable service, after their running calls'),
   ).argument('<service>', 'TEAM/NAME')
-  return async (context: Context, service: string): Promise<number> => {
-    const token = await adminToken(context, 'Restarting a service', 'the token of its team or an admin token')
-    const answer = await context.change(
+  return async ({ terminal, connection }: Invocation, service: string): Promise<number> => {
+    const token = await adminToken(connection, 'Restarting a service', 'the token of its team or an admin token')
+    const answer = await terminal.change(
       `requested a restart of ${service}`,
-      adminClient(context, token).restartService(service, token),
+      adminClient(connection, token).restartService(service, token),
     )
-    context.result({
+    terminal.result({
       json: answer,
       quiet: answer.instances.map(({ state }) => state),
       human: answer.instances.map((one) => `${answer.service} at ${one.watcher} ${inWords(one)}`),

@@ -5,7 +5,7 @@ import { developerInUse } from '../credentials/developer.ts'
 import { requireDone, riskOfLoss, type StrictOptions, withStrictOption } from '../output/restriction.ts'
 import { fullNameOf, SERVICE_ARGUMENT, secretViews } from '../output/service.ts'
 import { ago } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall service rotate`: replaces the secret of a service. Its name and history stay. */
 export const serviceRotate = (command: Command) => {
@@ -15,28 +15,28 @@ export const serviceRotate = (command: Command) => {
     .option('--overlap <time>', 'time for which earlier secrets stay valid, 0 after a leak (default: 10m)', durationMs)
   withStrictOption(command)
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     name: string,
     { overlap, ...strictness }: StrictOptions & { readonly overlap?: number },
   ): Promise<undefined> => {
-    const developer = await developerInUse(context)
+    const developer = await developerInUse(connection)
     const options = overlap === undefined ? {} : { overlapMs: overlap }
-    context.ifUnfinished('Nobody has the new secret. Repeat the command for another one.')
-    const rotated = await context.change(`replaced the secret of ${name}`, developer.rotateService(name, options))
+    terminal.ifUnfinished('Nobody has the new secret. Repeat the command for another one.')
+    const rotated = await terminal.change(`replaced the secret of ${name}`, developer.rotateService(name, options))
     const until = rotated.service.keys
       .flatMap((key) => key.until ?? [])
       .sort()
       .at(-1)
-    const end = until === undefined ? 'now' : `${ago(until, context.nowMs())}, at ${until}`
+    const end = until === undefined ? 'now' : `${ago(until, Date.now())}, at ${until}`
     const spread = rotated.service as ConfirmationJson
-    const views = secretViews(context, rotated, `Rotated the service ${fullNameOf(rotated.service)}.`)
-    await context.secret({ ...views, human: [...riskOfLoss(spread), ...views.human] })
+    const views = secretViews(connection, rotated, `Rotated the service ${fullNameOf(rotated.service)}.`)
+    await terminal.secret({ ...views, human: [...riskOfLoss(spread), ...views.human] })
     requireDone(
-      context,
+      terminal,
       strictness,
       { spread },
       'Until then they refuse the new secret. If you rotate there too, rotate once more afterwards.',
     )
-    context.note(`earlier secrets and their instances expire ${end}`)
+    terminal.note(`earlier secrets and their instances expire ${end}`)
   }
 }

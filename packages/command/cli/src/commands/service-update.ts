@@ -3,7 +3,7 @@ import { durationMs } from '../agent/duration-option.ts'
 import { developerInUse } from '../credentials/developer.ts'
 import { fullNameOf, mcpNameOption, SERVICE_ARGUMENT } from '../output/service.ts'
 import { span } from '../output/time.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 
 interface Options {
@@ -20,17 +20,21 @@ export const serviceUpdate = (command: Command) => {
     .argument('<service>', SERVICE_ARGUMENT)
     .option('--expire <time>', 'new time, such as 1h', durationMs)
     .addOption(mcpNameOption())
-  return async (context: Context, name: string, { expire, mcpName }: Options): Promise<undefined> => {
+  return async (
+    { terminal, connection }: Invocation,
+    name: string,
+    { expire, mcpName }: Options,
+  ): Promise<undefined> => {
     if (expire === undefined && mcpName === undefined) throw new UsageError('pass --expire or --mcp-name.')
-    const developer = await developerInUse(context)
+    const developer = await developerInUse(connection)
     const reserved =
       mcpName === undefined
         ? undefined
-        : await context.change(`reserved ${mcpName} for ${name}`, developer.reserveMcpName(name, mcpName))
+        : await terminal.change(`reserved ${mcpName} for ${name}`, developer.reserveMcpName(name, mcpName))
     const service =
       expire === undefined
         ? reserved
-        : await context.change(`set the expiry of ${name}`, developer.setServiceExpiry(name, expire))
+        : await terminal.change(`set the expiry of ${name}`, developer.setServiceExpiry(name, expire))
     if (service === undefined) return
     const title = fullNameOf(service)
     const human = [
@@ -41,6 +45,6 @@ export const serviceUpdate = (command: Command) => {
             `stopped and failed instances of ${title} disappear after ${span(service.expire_seconds)}, unless a team's watcher keeps them registered`,
           ]),
     ]
-    context.result({ json: service, quiet: [service.service_id], human })
+    terminal.result({ json: service, quiet: [service.service_id], human })
   }
 }

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { withTokenOption } from '../credentials/admin-token.ts'
 import { type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { changeRules } from '../remote/rules.ts'
 
@@ -19,16 +19,28 @@ export const serviceWatchers = (command: Command) => {
     .option('--open', 'remove all these rules, so that instances of any watcher get calls')
   withStrictOption(command)
   return (
-    context: Context,
+    { terminal, connection }: Invocation,
     target: string,
     names: readonly string[],
     { remove, open, ...options }: Options,
   ): Promise<number> => {
     if (open && (remove || names.length > 0)) throw new UsageError('--open takes no watchers, and no --remove')
     if (open)
-      return changeRules(context, { action: 'any_watcher', target }, `${target} takes calls at any watcher`, options)
+      return changeRules(
+        terminal,
+        connection,
+        { action: 'any_watcher', target },
+        `${target} takes calls at any watcher`,
+        options,
+      )
     if (names.length === 0) throw new UsageError('name at least one watcher; `rollcall info` shows those of a service')
     const done = `${remove ? 'removed' : 'added'} ${names.join(', ')}`
-    return changeRules(context, { action: remove ? 'remove_watchers' : 'add_watchers', target, names }, done, options)
+    return changeRules(
+      terminal,
+      connection,
+      { action: remove ? 'remove_watchers' : 'add_watchers', target, names },
+      done,
+      options,
+    )
   }
 }

@@ -4,7 +4,8 @@ import { clusterKey } from '../credentials/cluster-key.ts'
 import { prepareTeam } from '../credentials/team-changes.ts'
 import { listTeams, type TeamKeyOptions, withTeamName } from '../credentials/teams.ts'
 import { withDataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 /** `rollcall team create`: makes a managed team. A repetition completes what is missing. */
 export const teamCreate = (command: Command) => {
@@ -12,21 +13,27 @@ export const teamCreate = (command: Command) => {
     '--from-key <file>',
     'key file that already owns services; it becomes this team, and they keep their ids',
   )
-  return async (context: Context, name: string, options: TeamKeyOptions): Promise<undefined> => {
-    await clusterKey(context, options)
-    const team = await prepareTeam(context, name, options, await context.progress('creating', listTeams(context)))
-    context.ifUnfinished('Repeat the command, which completes the team.')
+  return async ({ terminal, connection }: Invocation, name: string, options: TeamKeyOptions): Promise<undefined> => {
+    await clusterKey(connection, options)
+    const team = await prepareTeam(
+      terminal,
+      connection,
+      name,
+      options,
+      await terminal.progress('creating', listTeams(connection)),
+    )
+    terminal.ifUnfinished('Repeat the command, which completes the team.')
     await team.create()
-    print(context, team, options)
+    print(terminal, team, options)
   }
 }
 
 const print = (
-  context: Context,
+  terminal: Terminal,
   { id, name, isNew }: { readonly id: DeveloperId; readonly name: string; readonly isNew: boolean },
   { data, fromKey }: TeamKeyOptions,
 ): void => {
-  context.result({
+  terminal.result({
     json: { name, developer_id: id, created: isNew },
     quiet: [id],
     human: [isNew ? `created the team ${name}` : `the team ${name} exists`],
@@ -35,7 +42,7 @@ const print = (
     ],
   })
   if (fromKey !== undefined && isNew)
-    context.warn(
+    terminal.warn(
       `from now on, every write of ${name} needs one of its tokens, which Zynd's clients cannot send. Keep ${fromKey}: \`team token\` needs it`,
     )
 }

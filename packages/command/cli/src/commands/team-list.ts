@@ -3,19 +3,19 @@ import { clusterKeyIfAny } from '../credentials/cluster-key.ts'
 import { listTeams } from '../credentials/teams.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall team list`: one line for each team. */
 export const teamList = (command: Command) => {
   withDataOptions(command.description('list the teams'))
-  return async (context: Context, options: DataOptions): Promise<undefined> => {
-    await clusterKeyIfAny(context, options)
-    const teams = await context.progress('listing', listTeams(context))
+  return async ({ terminal, connection }: Invocation, options: DataOptions): Promise<undefined> => {
+    await clusterKeyIfAny(connection, options)
+    const teams = await terminal.progress('listing', listTeams(connection))
     const rows = teams.map((team) =>
       [team.name, team.services, team.entities, team.tokens, team.developer_id].map(String),
     )
     const nameless = teams.filter((team) => !team.holds_name)
-    context.result({
+    terminal.result({
       json: { teams },
       quiet: teams.map(({ name }) => name),
       human: rows.length === 0 ? [] : table(['TEAM', 'SERVICES', 'INSTANCES', 'TOKENS', 'ID'], rows),

@@ -6,7 +6,7 @@ import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { type ConfirmOptions, confirm, withYesOption } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { whatEnds } from '../remote/what-ends.ts'
 
 /** `rollcall team remove`: revokes the tokens of a team, and removes all that it owns. Its key stays useless. */
@@ -16,18 +16,18 @@ export const teamRemove = (command: Command) => {
   )
   withStrictOption(command)
   return async (
-    context: Context,
+    { terminal, connection }: Invocation,
     name: string,
     options: DataOptions & ConfirmOptions & StrictOptions,
   ): Promise<number> => {
-    await clusterKey(context, options)
-    const team = await findTeam(context, name)
+    await clusterKey(connection, options)
+    const team = await findTeam(connection, name)
     const id = team.developer_id
-    const tokens = await tokensOfTeam(context, options, id)
-    const ends = `${await whatEnds(context, id)}, and revokes ${counted(tokens.length, 'token')}`
-    await confirm(context, options, `removing ${name} ends ${ends}`)
-    return reportRestriction(context, options, {
-      spread: await removeTeam(context, options, team, tokens),
+    const tokens = await tokensOfTeam(connection, options, id)
+    const ends = `${await whatEnds(connection, id)}, and revokes ${counted(tokens.length, 'token')}`
+    await confirm(terminal, options, `removing ${name} ends ${ends}`)
+    return reportRestriction(terminal, options, {
+      spread: await removeTeam(terminal, connection, options, team, tokens),
       json: { name, developer_id: id, revoked: tokens },
       quiet: [id],
       human: [`removed the team ${name}`],

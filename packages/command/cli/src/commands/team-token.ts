@@ -5,8 +5,9 @@ import { findParent, type Parent } from '../credentials/parent.ts'
 import { findTeam, type TeamKeyOptions, teamKey, withTeamName } from '../credentials/teams.ts'
 import { lifetimeMs, limitedScopes, scopeOption, toolsOption } from '../credentials/token-options.ts'
 import { withDataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 interface Options extends TeamKeyOptions {
   readonly note: string
@@ -47,21 +48,22 @@ export const teamToken = (command: Command) => {
     )
     .option('--no-key', 'leave out the key of the team, for a deployment that has the secret of one service')
     .option('--from-key <file>', 'key of a team that was created with --from-key')
-  return async (context: Context, name: string, options: Options): Promise<undefined> => {
+  return async ({ terminal, connection }: Invocation, name: string, options: Options): Promise<undefined> => {
     const { note, expires, tools } = options
     const given = tools === undefined ? options.scope : limitedScopes(options.scope)
-    const parent = await findParent(context, options, given?.includes('mint') === true)
+    const parent = await findParent(terminal, connection, options, given?.includes('mint') === true)
     const scopes = given ?? usualScopesUnder(parent)
     const wantsKey = options.key !== false && scopes.includes('register')
     const { team, seed } = parent
-      ? ofParent(context, parent, name, wantsKey)
-      : await ofClusterKey(context, name, options, wantsKey)
-    const folder = options.compose === undefined ? undefined : context.path(options.compose, '--compose')
+      ? ofParent(terminal, parent, name, wantsKey)
+      : await ofClusterKey(connection, name, options, wantsKey)
+    const folder = options.compose === undefined ? undefined : terminal.path(options.compose, '--compose')
     if (folder !== undefined && !scopes.includes('register'))
       throw new UsageError('a watcher needs the scope register.')
     const writeWatcher =
-      folder && (await (await import('../machines/watcher-folder.ts')).prepareWatcherFolder(context, folder, name))
-    const minted = await mintClusterToken(context, parent ?? options, {
+      folder &&
+      (await (await import('../machines/watcher-folder.ts')).prepareWatcherFolder(terminal, connection, folder, name))
+    const minted = await mintClusterToken(terminal, connection, parent ?? options, {
       scopes,
       teams: [team],
       lifetimeMs: expires,
@@ -72,7 +74,7 @@ export const teamToken = (command: Command) => {
     const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
     if (writeWatcher) {
       await writeWatcher(token)
-      return void context.result({
+      return void terminal.result({
         json: { ...minted, token: undefined, team: name, has_key: seed !== undefined, folder },
         quiet: [folder],
         human: [`wrote ${folder}, with the token ${minted.id} of ${name}${until}`],
@@ -82,7 +84,7 @@ export const teamToken = (command: Command) => {
         ],
       })
     }
-    await context.secret({
+    await terminal.secret({
       json: { ...minted, token, team: name, has_key: seed !== undefined },
       quiet: [token],
       human: [token],
@@ -103,9 +105,14 @@ const usualScopesUnder = (parent: Parent | undefined): readonly Scope[] => {
   return scopes
 }
 
-const ofClusterKey = async (context: Context, name: string, options: Options, wantsKey: boolean): Promise<ForTeam> => {
-  const { id: keyId, seed } = await teamKey(context, name, options)
-  const { developer_id: teamId } = await findTeam(context, name)
+const ofClusterKey = async (
+  connection: Connection,
+  name: string,
+  options: Options,
+  wantsKey: boolean,
+): Promise<ForTeam> => {
+  const { id: keyId, seed } = await teamKey(connection, name, options)
+  const { developer_id: teamId } = await findTeam(connection, name)
   if (keyId !== teamId && options.fromKey !== undefined)
     throw new UsageError(`${options.fromKey} is not the key of the team ${name}.`)
   if (keyId !== teamId && wantsKey)
@@ -116,10 +123,12 @@ const ofClusterKey = async (context: Context, name: string, options: Options, wa
 }
 
 /** A parent can pass on only the key that its own text has. */
-const ofParent = (context: Context, { token }: Parent, name: string, wantsKey: boolean): ForTeam => {
+const ofParent = (terminal: Terminal, { token }: Parent, name: string, wantsKey: boolean): ForTeam => {
   const parsed = parseTeamToken(token)
   const seed = wantsKey && parsed.ok && parsed.value?.team === name ? parsed.value.seed : undefined
   if (wantsKey && seed === undefined)
-    context.warn(`the parent lacks the key of ${name}, so the new token cannot create services; --no-key silences this`)
+    terminal.warn(
+      `the parent lacks the key of ${name}, so the new token cannot create services; --no-key silences this`,
+    )
   return { team: name, seed }
 }

@@ -13,8 +13,9 @@ import {
 import { hasClusterKey } from '../credentials/cluster-key.ts'
 import { listClusterTokens } from '../credentials/cluster-tokens.ts'
 import { table } from '../output/table.ts'
-import type { Context, Views } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { CommandError, UsageError } from '../program/failure.ts'
+import type { Terminal, Views } from '../program/terminal.ts'
 
 interface ListViews extends Views {
   readonly json: readonly unknown[]
@@ -29,20 +30,22 @@ export const tokenList = (command: Command) => {
       file: 'list only the tokens of a single node, from this admin token file',
     },
   )
-  return async (given: Context, options: TokenFileOptions): Promise<undefined> => {
-    const context = await atOwnNode(given, options)
+  return async ({ terminal, connection: given }: Invocation, options: TokenFileOptions): Promise<undefined> => {
+    const connection = await atOwnNode(terminal, given, options)
     const isOfNode = options.file !== undefined
-    context.result(await (isOfNode ? nodeViews(await tokenFile(context, options)) : allViews(context, options)))
+    terminal.result(
+      await (isOfNode ? nodeViews(await tokenFile(terminal, options)) : allViews(terminal, connection, options)),
+    )
   }
 }
 
-const allViews = async (context: Context, options: TokenFileOptions): Promise<Views> => {
-  const file = options.cluster === true ? undefined : await ownTokenFile(context, options)
-  if (file === undefined) return clusterViews(context, await listClusterTokens(context, options))
+const allViews = async (terminal: Terminal, connection: Connection, options: TokenFileOptions): Promise<Views> => {
+  const file = options.cluster === true ? undefined : await ownTokenFile(terminal, options)
+  if (file === undefined) return clusterViews(await listClusterTokens(connection, options))
   const own = await nodeViews(file)
-  const tokens = await clusterTokensIfAny(context, options)
+  const tokens = await clusterTokensIfAny(terminal, connection, options)
   if (tokens === undefined) return own
-  const cluster = clusterViews(context, tokens)
+  const cluster = clusterViews(tokens)
   if (own.json.length === 0) return cluster
   return {
     json: [...cluster.json, ...own.json],
@@ -53,20 +56,21 @@ const allViews = async (context: Context, options: TokenFileOptions): Promise<Vi
 
 /** The tokens of a node can be listed while it is stopped, and without a credential. */
 const clusterTokensIfAny = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: TokenFileOptions,
 ): Promise<readonly TokenJson[] | undefined> => {
-  const hasKey = await hasClusterKey(context, options)
-  if (!hasKey && !hasGivenToken(context)) {
-    context.warn("the cluster's tokens are not listed: that needs the cluster key, or the token or login of an admin")
+  const hasKey = await hasClusterKey(connection, options)
+  if (!hasKey && !hasGivenToken(connection)) {
+    terminal.warn("the cluster's tokens are not listed: that needs the cluster key, or the token or login of an admin")
     return undefined
   }
   try {
     // Here --data names the node, and does not insist on its key.
-    return await listClusterTokens(context, hasKey ? options : {})
+    return await listClusterTokens(connection, hasKey ? options : {})
   } catch (error) {
     if (!(error instanceof RollcallError || error instanceof CommandError || error instanceof UsageError)) throw error
-    context.warn(`the cluster's tokens are not listed: ${error.message}`)
+    terminal.warn(`the cluster's tokens are not listed: ${error.message}`)
     return undefined
   }
 }
@@ -85,14 +89,14 @@ const nodeViews = async (file: string): Promise<ListViews> => {
   }
 }
 
-const clusterViews = (context: Context, tokens: readonly TokenJson[]): ListViews => {
+const clusterViews = (tokens: readonly TokenJson[]): ListViews => {
   const hasTools = tokens.some(({ tools }) => tools !== undefined)
   const rows = underParents(tokens).map((token) => [
     token.parent === undefined ? token.id : `└ ${token.id}`,
     token.scopes.join(),
     token.teams.map((team) => team.handle ?? team.developer_id).join() || '-',
     token.created_at,
-    endOf(token, context.nowMs()),
+    endOf(token, Date.now()),
     token.note,
     ...(hasTools ? [token.tools ?? '-'] : []),
   ])

@@ -11,9 +11,10 @@ import { hasClusterKey } from '../credentials/cluster-key.ts'
 import { mintClusterToken, notesOn, unprintedAdvice } from '../credentials/new-token.ts'
 import { findParent, hasParent } from '../credentials/parent.ts'
 import { lifetimeMs, limitedScopes, scopeOption, toolsOption } from '../credentials/token-options.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 interface Options extends TokenFileOptions {
   readonly note: string
@@ -42,21 +43,21 @@ export const tokenMint = (command: Command) => {
     cluster: 'without the cluster key or a parent, fail instead of creating a token of a single node',
     file: 'create a token of a single node, in this admin token file',
   })
-  return async (context: Context, options: Options): Promise<undefined> => {
+  return async ({ terminal, connection }: Invocation, options: Options): Promise<undefined> => {
     if (options.file !== undefined) {
       if (!fitsOneNode(options))
         throw new UsageError(
           'a token of a single node has the scope admin or read, and no --handle, --tools or --expires; leave out --file.',
         )
-      const file = await tokenFile(context, options)
-      context.note(await mintForNode(context, options, file))
+      const file = await tokenFile(terminal, options)
+      terminal.note(await mintForNode(terminal, options, file))
       return
     }
-    const atNode = await atOwnNode(context, options)
-    const file = await fallbackFile(atNode, options)
-    if (file === undefined) return void (await mintForCluster(atNode, options))
+    const atNode = await atOwnNode(terminal, connection, options)
+    const file = await fallbackFile(terminal, atNode, options)
+    if (file === undefined) return void (await mintForCluster(terminal, atNode, options))
     // A warning shows with --quiet too, where a script may expect a token for all nodes.
-    context.warn(`this machine has no valid cluster key, so ${await mintForNode(context, options, file)}`)
+    terminal.warn(`this machine has no valid cluster key, so ${await mintForNode(terminal, options, file)}`)
   }
 }
 
@@ -64,26 +65,30 @@ const fitsOneNode = ({ scope = ['admin'], handle, tools, expires }: Options): bo
   (scope.join() === 'admin' || scope.join() === 'read') && (handle ?? tools ?? expires) === undefined
 
 /** Returns the token file of this machine's node, if nothing here can sign a token of the cluster and one of that node will do. */
-const fallbackFile = async (context: Context, options: Options): Promise<string | undefined> => {
+const fallbackFile = async (
+  terminal: Terminal,
+  connection: Connection,
+  options: Options,
+): Promise<string | undefined> => {
   if (options.cluster === true || !fitsOneNode(options)) return undefined
-  if (hasParent(context, options) || (await hasClusterKey(context, options))) return undefined
-  return ownTokenFile(context, options)
+  if (hasParent(terminal, connection, options) || (await hasClusterKey(connection, options))) return undefined
+  return ownTokenFile(terminal, options)
 }
 
-const mintForCluster = async (context: Context, options: Options): Promise<void> => {
+const mintForCluster = async (terminal: Terminal, connection: Connection, options: Options): Promise<void> => {
   const { expires, tools } = options
   const scope: readonly Scope[] = tools === undefined ? (options.scope ?? ['admin']) : limitedScopes(options.scope)
-  const parent = await findParent(context, options, scope.includes('mint'))
+  const parent = await findParent(terminal, connection, options, scope.includes('mint'))
   const teams = options.handle ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
   if (parent === undefined && teams.length > 0 && scope.includes('admin'))
     throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')
   if (teams.length > LIMITS.teamsMax) throw new UsageError(`too many teams (limit ${LIMITS.teamsMax}).`)
   const rights = { scopes: scope, teams, lifetimeMs: expires, note: options.note, tools }
-  const minted = await mintClusterToken(context, parent ?? options, rights)
+  const minted = await mintClusterToken(terminal, connection, parent ?? options, rights)
   const { id, token, expires_at: expiresAt } = minted
   const isForZynd = fitsInUrl({ scopes: scope, teams })
-  const zyndUrl = `${context.registries.urls[0]}/t/${token}`
-  await context.secret({
+  const zyndUrl = `${connection.registries.urls[0]}/t/${token}`
+  await terminal.secret({
     json: { ...minted, ...(isForZynd && { zynd_registry_url: zyndUrl }) },
     quiet: [token],
     human: [token],
@@ -96,14 +101,14 @@ const mintForCluster = async (context: Context, options: Options): Promise<void>
 }
 
 /** Prints the token. Returns the sentence that says where it works. */
-const mintForNode = async (context: Context, options: Options, file: string): Promise<string> => {
+const mintForNode = async (terminal: Terminal, options: Options, file: string): Promise<string> => {
   const scope = options.scope?.includes('read') ? 'read' : 'admin'
   const { mintToken } = await import('@rollcall/node/admin-tokens')
   const { token, entry } = mintToken(file, options.note, scope)
   const { id, createdAt, note } = entry
-  context.changed(`created the token ${id}`)
-  context.ifUnfinished(unprintedAdvice(id))
-  await context.secret({
+  terminal.changed(`created the token ${id}`)
+  terminal.ifUnfinished(unprintedAdvice(id))
+  await terminal.secret({
     json: { id, token, scope, created_at: createdAt, note, file },
     quiet: [token],
     human: [token],

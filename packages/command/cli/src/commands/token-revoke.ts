@@ -5,15 +5,15 @@ import { isClusterTokenId, listClusterTokens } from '../credentials/cluster-toke
 import { type RevokeOptions, revokeWithInstances } from '../credentials/token-instances.ts'
 import { endLogins } from '../login/end-logins.ts'
 import { withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 
 const NAMED_MAX = 20
 
 /** People remember the note of a token. Notes need not be unique, so this revokes nothing. @throws UsageError if it is one. */
-const refuseNote = async (context: Context, text: string, options: TokenFileOptions): Promise<void> => {
+const refuseNote = async (connection: Connection, text: string, options: TokenFileOptions): Promise<void> => {
   if (options.file !== undefined || /^[0-9a-f]{8,}$/.test(text) || text === '') return
-  const [listed] = await Promise.allSettled([listClusterTokens(context, options)])
+  const [listed] = await Promise.allSettled([listClusterTokens(connection, options)])
   const tokens = listed.status === 'fulfilled' ? listed.value : []
   const meant = tokens.filter(({ note }) => foldText(note).includes(foldText(text)))
   if (meant.length === 0) return
@@ -49,23 +49,23 @@ export const tokenRevoke = (command: Command) => {
     )
   withStrictOption(command)
   return async (
-    given: Context,
+    { terminal, connection: given }: Invocation,
     text: string,
     options: TokenFileOptions & RevokeOptions,
   ): Promise<number | undefined> => {
-    const context = await atOwnNode(given, options)
+    const connection = await atOwnNode(terminal, given, options)
     const id = text.trim()
     const isId = id.includes('#') || id.startsWith(CLUSTER_TOKEN_PREFIX)
-    if (!isId) await refuseNote(context, id, options)
+    if (!isId) await refuseNote(connection, id, options)
     const isOfCluster =
       !id.includes('#') && (options.cluster === true || id.startsWith(CLUSTER_TOKEN_PREFIX) || isClusterTokenId(id))
-    if (isOfCluster) return revokeWithInstances(context, id, options)
+    if (isOfCluster) return revokeWithInstances(terminal, connection, id, options)
     if (options.removeInstances)
       throw new UsageError(
         '--remove-instances needs the text or the whole id of a token of the cluster; `rollcall token list` shows the ids.',
       )
-    if (id.includes('#')) return endLogins(context, id, options)
+    if (id.includes('#')) return endLogins(terminal, connection, id, options)
     const { revokeNodeToken } = await import('../credentials/revoke-node-token.ts')
-    return revokeNodeToken(context, id, options)
+    return revokeNodeToken(terminal, connection, id, options)
   }
 }

@@ -13,8 +13,9 @@ import {
   toolLines,
   variantLines,
 } from '../output/tools.ts'
-import type { Context, Views } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal, Views } from '../program/terminal.ts'
 import { SERVICE_OR_OWN } from '../remote/find-entity.ts'
 import { findNamed, type Named } from '../remote/find-service.ts'
 import { useSentence } from '../remote/service-use.ts'
@@ -38,32 +39,36 @@ export const tools = (command: Command) => {
     .option('--versions', 'list the versions that the node kept')
     .option('--hash <hash>', 'use this version in place of the latest')
     .option('--from <hash>', 'compare with this version in place of the previous one; implies --diff')
-  return async (context: Context, text: string | undefined, options: Options): Promise<undefined> => {
+  return async (
+    { terminal, connection }: Invocation,
+    text: string | undefined,
+    options: Options,
+  ): Promise<undefined> => {
     const { hash = '', from = '' } = options
     const isDiff = options.diff === true || from !== ''
     if (isDiff && options.versions === true) throw new UsageError('use either --versions or --diff')
-    const [lookUp] = await Promise.allSettled([findNamed(context, text)])
+    const [lookUp] = await Promise.allSettled([findNamed(terminal, connection, text)])
     const failure: unknown = lookUp.status === 'rejected' ? lookUp.reason : undefined
     const isPlain = !isDiff && options.versions !== true && hash === ''
     // Without a name, a key file on this machine gives an id, about which such a token cannot ask.
-    if (isPlain && (failure !== undefined || text === undefined) && (await mayOnlyCall(context, failure))) {
+    if (isPlain && (failure !== undefined || text === undefined) && (await mayOnlyCall(connection, failure))) {
       const search = { words: [], limit: OWN_TOOLS_MAX, service: text }
-      return void context.result(await searchTools(context, search, context.outputFailure))
+      return void terminal.result(await searchTools(terminal, connection, search, terminal.outputFailure))
     }
     if (lookUp.status === 'rejected') throw failure
     const named = lookUp.value
     const path = `/v1/tools/${subjectOf(named)}`
-    const found = await read<ToolsAnswer>(context, `${path}?${new URLSearchParams({ hash })}`)
+    const found = await read<ToolsAnswer>(terminal, connection, `${path}?${new URLSearchParams({ hash })}`)
     // Programs read the id of the entity that they named.
     const answer =
       named.service?.implied === true && named.id !== undefined ? Object.assign(found, { id: named.id }) : found
     if (isDiff) {
       const query = new URLSearchParams({ from, to: answer.hash })
-      context.result(diffViews(context, answer, await read<ToolsDiff>(context, `${path}/diff?${query}`)))
-    } else if (options.versions === true) context.result(versionViews(context, answer))
+      terminal.result(diffViews(terminal, answer, await read<ToolsDiff>(terminal, connection, `${path}/diff?${query}`)))
+    } else if (options.versions === true) terminal.result(versionViews(answer))
     else {
-      const service = context.json || context.quiet ? undefined : named.service
-      context.result(listViews(context, answer, service && (await useSentence(context, service))))
+      const service = terminal.json || terminal.quiet ? undefined : named.service
+      terminal.result(listViews(terminal, answer, service && (await useSentence(connection, service))))
     }
   }
 }
@@ -75,17 +80,17 @@ const subjectOf = (named: Named): string => {
   return isOwnService ? named.id : (named.service?.service_id ?? named.id)
 }
 
-const read = async <T>(context: Context, path: string): Promise<JsonObject & T> =>
-  (await context.progress('fetching the tools', context.client().read(path))) as JsonObject & T
+const read = async <T>(terminal: Terminal, connection: Connection, path: string): Promise<JsonObject & T> =>
+  (await terminal.progress('fetching the tools', connection.client().read(path))) as JsonObject & T
 
-const listViews = (context: Context, answer: ToolsAnswer & JsonObject, use: string | undefined): Views => {
+const listViews = (terminal: Terminal, answer: ToolsAnswer & JsonObject, use: string | undefined): Views => {
   const [latest, earlier] = answer.versions
-  const lines = toolLines(answer, context.style)
-  const changed = latest && earlier && `changed ${ago(latest.at, context.nowMs())}; --diff shows how`
+  const lines = toolLines(answer, terminal.style)
+  const changed = latest && earlier && `changed ${ago(latest.at, Date.now())}; --diff shows how`
   return {
     json: answer,
     quiet: answer.tools.map(({ name }) => revealed(name)),
-    human: [...variantLines(answer, context.style), ...(lines.length === 0 ? ['no tools'] : lines)],
+    human: [...variantLines(answer, terminal.style), ...(lines.length === 0 ? ['no tools'] : lines)],
     notes: [
       `${countText(answer.tools.length, 'tool')}, version ${shortHash(answer.hash)}`,
       ...(changed ? [changed] : []),
@@ -95,19 +100,19 @@ const listViews = (context: Context, answer: ToolsAnswer & JsonObject, use: stri
   }
 }
 
-const versionViews = (context: Context, { versions }: ToolsAnswer): Views => ({
+const versionViews = ({ versions }: ToolsAnswer): Views => ({
   json: { versions },
   quiet: versions.map(({ hash }) => hash),
   human: table(
     ['VERSION', 'TOOLS', 'SINCE'],
-    versions.map(({ hash, count, at }) => [shortHash(hash), String(count), `${at} (${ago(at, context.nowMs())})`]),
+    versions.map(({ hash, count, at }) => [shortHash(hash), String(count), `${at} (${ago(at, Date.now())})`]),
   ),
 })
 
-const diffViews = (context: Context, answer: ToolsAnswer, diff: ToolsDiff & JsonObject): Views => {
+const diffViews = (terminal: Terminal, answer: ToolsAnswer, diff: ToolsDiff & JsonObject): Views => {
   const { from, to, changes } = diff
-  const when = `${to.at} (${ago(to.at, context.nowMs())})`
-  const lines = changeLines(diff, context.style)
+  const when = `${to.at} (${ago(to.at, Date.now())})`
+  const lines = changeLines(diff, terminal.style)
   const human =
     from === null
       ? [`this node knows no version before ${shortHash(to.hash)} of ${when}`]
@@ -115,6 +120,6 @@ const diffViews = (context: Context, answer: ToolsAnswer, diff: ToolsDiff & Json
   return {
     json: { ...diff, disagree: answer.disagree, variants: answer.variants },
     quiet: changes.map(({ tool, change }) => `${change} ${revealed(tool ?? '(instructions)')}`),
-    human: [...variantLines(answer, context.style), ...human],
+    human: [...variantLines(answer, terminal.style), ...human],
   }
 }

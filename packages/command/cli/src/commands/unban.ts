@@ -3,7 +3,7 @@ import { clusterKey } from '../credentials/cluster-key.ts'
 import { decideAll, subjectsOf } from '../credentials/decide.ts'
 import { type DataOptions, withDataOptions } from '../local/data-folder.ts'
 import { reportRestriction, type StrictOptions, withStrictOption } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 
 /** `rollcall unban`: lifts a ban. Entities that the ban removed must register again. */
 export const unban = (command: Command) => {
@@ -12,17 +12,27 @@ export const unban = (command: Command) => {
     'complete ids, as `rollcall bans` lists them',
   )
   withStrictOption(command)
-  return async (context: Context, texts: readonly string[], options: DataOptions & StrictOptions): Promise<number> => {
+  return async (
+    { terminal, connection }: Invocation,
+    texts: readonly string[],
+    options: DataOptions & StrictOptions,
+  ): Promise<number> => {
     const subjects = subjectsOf(texts)
-    await clusterKey(context, options)
-    const { bans, total } = (await context.client().read('/v1/cluster/bans')) as {
+    await clusterKey(connection, options)
+    const { bans, total } = (await connection.client().read('/v1/cluster/bans')) as {
       bans: { id: string }[]
       total: number
     }
     // A node lists only its newest bans.
     const free = total > bans.length ? [] : subjects.filter((id) => !bans.some((ban) => ban.id === id))
-    const spread = await decideAll(context, options, { kind: 'unban', subjects }, (ids) => `lifted any ban of ${ids}`)
-    return reportRestriction(context, options, {
+    const spread = await decideAll(
+      terminal,
+      connection,
+      options,
+      { kind: 'unban', subjects },
+      (ids) => `lifted any ban of ${ids}`,
+    )
+    return reportRestriction(terminal, options, {
       spread,
       unmatched:
         free.length === 0

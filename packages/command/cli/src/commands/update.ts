@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { type FieldOptions, profileFields, withFieldOptions, withLabels } from '../agent/profile-options.ts'
 import { signerInUse } from '../credentials/developer.ts'
 import { signsFor } from '../credentials/identity.ts'
-import type { Context } from '../program/context.ts'
+import type { Invocation } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 import { ENTITY_OR_OWN, findEntityToChange } from '../remote/find-entity.ts'
 
@@ -14,21 +14,26 @@ export const update = (command: Command) => {
   withFieldOptions(
     command.description('change the given fields of a registered entity').argument('[entity]', ENTITY_OR_OWN),
   )
-  return async (context: Context, text: string | undefined, options: FieldOptions): Promise<undefined> => {
+  return async (
+    { terminal, connection }: Invocation,
+    text: string | undefined,
+    options: FieldOptions,
+  ): Promise<undefined> => {
     const fields = profileFields(options)
     const names = Object.keys(fields)
     if (names.length === 0)
       throw new UsageError('nothing to change: pass --summary, --url or another option of `rollcall update --help`.')
-    const signer = text === undefined ? nativeSigner((await context.key()).seed) : await signerInUse(context)
-    const id = await findEntityToChange(context, text)
-    const client = context.client(signer)
+    const signer =
+      text === undefined ? nativeSigner((await connection.keyFile.read()).seed) : await signerInUse(connection)
+    const id = await findEntityToChange(terminal, connection, text)
+    const client = connection.client(signer)
     const changed =
       (options.protocol ?? options.label) === undefined ? fields : withOthers(await client.get(id), fields, options)
-    const entity = await context.progress(
+    const entity = await terminal.progress(
       'updating',
-      context.change(`updated ${id}`, client.update(id, changed, { by: signsFor(signer, id) })),
+      terminal.change(`updated ${id}`, client.update(id, changed, { by: signsFor(signer, id) })),
     )
-    context.result({ json: entity, quiet: [id], human: [`updated ${names.join(', ')} of ${entity.name ?? id}`] })
+    terminal.result({ json: entity, quiet: [id], human: [`updated ${names.join(', ')} of ${entity.name ?? id}`] })
   }
 }
 

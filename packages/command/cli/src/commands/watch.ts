@@ -3,9 +3,10 @@ import { foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { healthIn, healthInWords, statusInWords } from '../output/health.ts'
 import { teamAndNameIn } from '../output/service.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { entityIdsOf, findNamed, findService } from '../remote/find-service.ts'
 
 interface Options {
@@ -19,22 +20,22 @@ export const watch = (command: Command) => {
     .description('print status changes as they happen')
     .option('--entity <service>', 'only events of this service or instance: NAME, TEAM/NAME or an id')
     .option('--since <cursor>', 'start after the event with this cursor (see --json)')
-  return async (context: Context, { entity, ...options }: Options): Promise<number> => {
-    const isWanted = entity === undefined ? undefined : await eventFilter(context, entity)
+  return async ({ terminal, connection }: Invocation, { entity, ...options }: Options): Promise<number> => {
+    const isWanted = entity === undefined ? undefined : await eventFilter(terminal, connection, entity)
     const stop = new AbortController()
     const release = onStopSignal(() => stop.abort())
-    const events = context.client().watch({
+    const events = connection.client().watch({
       ...options,
-      signal: AbortSignal.any([stop.signal, context.outputFailure]),
+      signal: AbortSignal.any([stop.signal, terminal.outputFailure]),
       onLoss: ({ error, retryInMs }) =>
-        context.note(`event feed disconnected: ${error.message}; retrying in ${(retryInMs / 1000).toFixed(1)} s`),
+        terminal.note(`event feed disconnected: ${error.message}; retrying in ${(retryInMs / 1000).toFixed(1)} s`),
     })
-    context.note('waiting for changes; press Ctrl-C to stop')
+    terminal.note('waiting for changes; press Ctrl-C to stop')
     try {
       for await (const event of events) {
         if (event.type !== 'gap' && (await isWanted?.(event)) === false) continue
-        if (context.json) context.jsonLine(event)
-        else context.line(eventLine(context, event))
+        if (terminal.json) terminal.jsonLine(event)
+        else terminal.line(eventLine(terminal, event))
       }
     } finally {
       release()
@@ -44,15 +45,19 @@ export const watch = (command: Command) => {
 }
 
 /** A service is followed with all its instances, also those that register later. */
-const eventFilter = async (context: Context, text: string): Promise<(event: TransitionEvent) => Promise<boolean>> => {
-  const { id, service } = await findNamed(context, text)
+const eventFilter = async (
+  terminal: Terminal,
+  connection: Connection,
+  text: string,
+): Promise<(event: TransitionEvent) => Promise<boolean>> => {
+  const { id, service } = await findNamed(terminal, connection, text)
   if (id !== undefined) return async (event) => event.entity_id === id
   let ids = new Set(entityIdsOf(service))
   return async ({ type, name, entity_id: entityId, service_id: serviceId }) => {
     // Events name only a declared service, so the node is asked whether a namesake has joined an implied one.
     if (service.implied && type === 'registered' && foldText(String(name)) === foldText(service.name)) {
-      const now = await findService(context, service.service_id).catch((error: Error) =>
-        context.warn(`the events of a new instance may be missing: ${error.message}`),
+      const now = await findService(terminal, connection, service.service_id).catch((error: Error) =>
+        terminal.warn(`the events of a new instance may be missing: ${error.message}`),
       )
       ids = new Set([...ids, ...(now === undefined ? [] : entityIdsOf(now))])
     }
@@ -66,8 +71,8 @@ const typeInWords = (type: string): string =>
     .replace(/^handle_/, 'team_name_')
     .replaceAll('_', ' ')
 
-const eventLine = (context: Context, event: TransitionEvent): string => {
-  const { style } = context
+const eventLine = (terminal: Terminal, event: TransitionEvent): string => {
+  const { style } = terminal
   const text = (name: string): string => (typeof event[name] === 'string' ? event[name] : '')
   if (event.type === 'gap') return style.yellow('events are missing here: the node no longer has them')
   const { green, yellow, red, bold } = style
@@ -76,7 +81,7 @@ const eventLine = (context: Context, event: TransitionEvent): string => {
   // An update does not change the status.
   const change = text('from') === text('to') ? '' : `${text('from') || '-'} → ${text('to') || '-'}`
   // Scripts read the words of the API. For people, the type already says how the status has changed.
-  const { quiet } = context
+  const { quiet } = terminal
   const parts = [
     style.dim(text('at')),
     color(quiet ? event.type : typeInWords(event.type)),

@@ -8,7 +8,8 @@ import { keyView } from '../credentials/identity.ts'
 import { describeToken } from '../credentials/own-token.ts'
 import type { SavedLogin } from '../login/login-file.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection, Invocation } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 const ENDED = ', has expired or was revoked; run `rollcall login`'
 const TIMEOUT_MS = 2_000
@@ -16,25 +17,28 @@ const TIMEOUT_MS = 2_000
 /** `rollcall whoami`: prints the current login, team, key and registry. It also works if no node answers. */
 export const whoami = (command: Command) => {
   command.description('show the current login, team, key and registry')
-  return async (context: Context): Promise<undefined> => {
-    const { team, keyPath: path } = context
-    const token = team && { team: team.name, team_id: team.id, token_id: clusterTokenId(context.token ?? '') }
-    const saved = context.login?.saved()
-    const login = saved?.ok ? loginView(saved.value, context.nowMs()) : undefined
-    if (saved?.ok === false) context.warn(saved.message)
+  return async ({ terminal, connection }: Invocation): Promise<undefined> => {
+    const { team } = connection
+    const { path } = connection.keyFile
+    const token = team && { team: team.name, team_id: team.id, token_id: clusterTokenId(connection.token ?? '') }
+    const saved = connection.login?.saved()
+    const login = saved?.ok ? loginView(saved.value, Date.now()) : undefined
+    if (saved?.ok === false) terminal.warn(saved.message)
     // Somebody with a login or a token needs no key file.
     const view =
-      (context.token ?? saved) !== undefined && !existsSync(path) ? undefined : keyView(await context.key(path), path)
-    const rights = team === undefined ? await rightsOfToken(context) : undefined
-    const { urls, source } = context.registries
-    context.result({
+      (connection.token ?? saved) !== undefined && !existsSync(path)
+        ? undefined
+        : keyView(await connection.keyFile.read(path), path)
+    const rights = team === undefined ? await rightsOfToken(terminal, connection) : undefined
+    const { urls, source } = connection.registries
+    terminal.result({
       json: { login, ...token, rights, ...view, registries: urls, registry_source: source },
       quiet: [view?.agent_id ?? token?.team ?? login?.name ?? ''],
       human: facts([
         ['login', login && `${login.name} at ${login.issuer}${login.has_ended ? ENDED : ''}`],
         ['subject', login?.subject],
         ['team', token && `${token.team}, with the token ${token.token_id}`],
-        ['token', team === undefined ? context.token && inWords(rights) : undefined],
+        ['token', team === undefined ? connection.token && inWords(rights) : undefined],
         ['tools', rights?.tools],
         ['key file', view?.path],
         ['public key', view?.public_key],
@@ -47,12 +51,12 @@ export const whoami = (command: Command) => {
 }
 
 /** Only a node knows what a token without the key of a team may do. */
-const rightsOfToken = async (context: Context): Promise<TokenJson | undefined> => {
-  const { token } = context
+const rightsOfToken = async (terminal: Terminal, connection: Connection): Promise<TokenJson | undefined> => {
+  const { token } = connection
   if (!token?.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
-  return describeToken(context, token, TIMEOUT_MS).catch((error: unknown): undefined => {
+  return describeToken(connection, token, TIMEOUT_MS).catch((error: unknown): undefined => {
     if (!(error instanceof RollcallError)) throw error
-    context.warn(`cannot check the token: ${error.message}`)
+    terminal.warn(`cannot check the token: ${error.message}`)
   })
 }
 

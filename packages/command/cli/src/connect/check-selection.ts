@@ -16,8 +16,9 @@ import { mcpUrlOf } from '@rollcall/utils/editors'
 import { credentialOf } from '../bridge/credential.ts'
 import { Nodes } from '../bridge/nodes.ts'
 import { Session } from '../bridge/session.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 const ANSWER_MS = 30_000
 const GREETING = {
@@ -30,13 +31,17 @@ const GREETING = {
  * Returns the names of the tools, or undefined after a warning that it could not ask.
  * @throws CommandError if the editor would get no list.
  */
-export const checkSelection = async (context: Context, selection: string): Promise<readonly string[] | undefined> => {
-  const { registries } = context
-  const credential = { ...credentialOf(context, registries), explain: (refusal: Failure) => refusal }
+export const checkSelection = async (
+  terminal: Terminal,
+  connection: Connection,
+  selection: string,
+): Promise<readonly string[] | undefined> => {
+  const { registries } = connection
+  const credential = { ...credentialOf(connection, registries), explain: (refusal: Failure) => refusal }
   const urls = registries.urls.map((node) => mcpUrlOf(node, selection))
-  const unchecked = (cause: string): undefined => void context.warn(`the selection is not checked, because ${cause}`)
+  const unchecked = (cause: string): undefined => void terminal.warn(`the selection is not checked, because ${cause}`)
   // The editor may have a login or a token of its own.
-  if (!context.hasTokenOrLogin && !urls.some((url) => context.nodeToken(url)))
+  if (!connection.hasTokenOrLogin && !urls.some((url) => connection.nodeToken(url)))
     return unchecked('this command has no token')
   const session = new Session(new Nodes(urls, credential), async () => undefined, false)
   const greeting = await ask(session, 'initialize', GREETING)
@@ -49,7 +54,7 @@ export const checkSelection = async (context: Context, selection: string): Promi
     throw refusal(fail('validation_failed', 'the node is too old for --tools; ask its operator to upgrade it'))
   // The instructions of a selection only name the items that match nothing.
   const unmatched = greeting.ok && greeting.value.instructions
-  if (typeof unmatched === 'string') context.warn(unmatched.replace(/^These/, 'these'))
+  if (typeof unmatched === 'string') terminal.warn(unmatched.replace(/^These/, 'these'))
   return names
 }
 

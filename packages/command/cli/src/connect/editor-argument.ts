@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { nearestName } from '@rollcall/protocol'
 import { EDITOR_NAMES, type EditorName } from '@rollcall/utils/editors'
 import { InvalidArgumentError } from 'commander'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { Installation } from './layers.ts'
 import { ownFileOf } from './own-files.ts'
 
@@ -27,9 +27,9 @@ export const parseEditor = (text: string): EditorName => {
 }
 
 /** @param file the value of --file. */
-export const installationOf = (context: Context, editor: EditorName, file: string | undefined): Installation => ({
+export const installationOf = (terminal: Terminal, editor: EditorName, file: string | undefined): Installation => ({
   editor,
-  file: resolve(file === undefined ? ownFileOf(editor, context.environment) : context.path(file, '--file')),
-  environment: context.environment,
+  file: resolve(file === undefined ? ownFileOf(editor, terminal.environment) : terminal.path(file, '--file')),
+  environment: terminal.environment,
   workingFolder: process.cwd(),
 })

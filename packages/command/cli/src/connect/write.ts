@@ -9,8 +9,9 @@ import { EDITORS, type EditorName, serviceUrlOf } from '@rollcall/utils/editors'
 import { FILE_MIB_MAX } from '@rollcall/watcher/file'
 import { clusterOptions, ownNode, ownScript } from '../bridge/own-command.ts'
 import { type Environment, homeOf } from '../local/home.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { contentOf, type EditorFile, withEntry, withSetting } from './edit.ts'
 import type { Installation } from './layers.ts'
 import { programMembers, REACHING, variablesMemberOf } from './own-files.ts'
@@ -44,13 +45,14 @@ const CODEX_NOTE = `Also set ${CODEX_WAIT.name}, so that Codex waits up to ${COD
 
 /** @throws UsageError or CommandError, and has then changed no file of the editor. */
 export const writeEntries = (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   { editor, file: path }: Installation,
   wanted: readonly Wanted[],
 ): Written => {
-  const { token } = context
-  const tokenFile = token && resolve(context.tokenFile?.path ?? savedTokenPath(context))
-  const options = [...clusterOptions(context.registries), ...(tokenFile ? ['--token-file', tokenFile] : [])]
+  const { token } = connection
+  const tokenFile = token && resolve(connection.given.file?.path ?? savedTokenPath(terminal, connection))
+  const options = [...clusterOptions(connection.registries), ...(tokenFile ? ['--token-file', tokenFile] : [])]
   try {
     const text = read(path)
     let file: EditorFile = { path, text: text.replace(BYTE_ORDER_MARK, ''), table: EDITORS[editor].table }
@@ -67,16 +69,16 @@ export const writeEntries = (
         ...(selection ? ['--tools', selection] : []),
         ...options,
       ]
-      file = { ...file, text: withEntry(file, name, changesOf(editor, objectAt(old), args, context.environment)) }
+      file = { ...file, text: withEntry(file, name, changesOf(editor, objectAt(old), args, terminal.environment)) }
       return { name, change: old === undefined ? 'added' : file.text === before ? 'unchanged' : 'changed' }
     })
-    if (token && tokenFile && context.tokenFile === undefined)
+    if (token && tokenFile && connection.given.file === undefined)
       write(tokenFile, `${withoutTeamKey(token)}\n`, { isSecret: true })
     const edited = editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
     const whole = (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited
     if (whole !== text) write(path, whole, { isPrivate: true })
     for (const name of dropped)
-      context.warn(
+      terminal.warn(
         `the entry ${name} had a selection, and now has all tools that you may use; to limit it again, add --tools`,
       )
     return { entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
@@ -127,7 +129,7 @@ const changesOf = (
 }
 
 /** One for each cluster, so that a new token reaches all editors. */
-const savedTokenPath = ({ environment, registries: { context, urls } }: Context): string => {
+const savedTokenPath = ({ environment }: Terminal, { registries: { context, urls } }: Connection): string => {
   const name = createHash('sha256')
     .update(context ?? urls.toSorted().join())
     .digest('hex')

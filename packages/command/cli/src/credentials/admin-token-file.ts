@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { originsOfNode } from '@rollcall/identity/node'
 import { type Command, Option } from 'commander'
 import { type DataOptions, dataFolder, nodeConfig, withDataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { DEFAULT_REGISTRY } from '../remote/registry.ts'
 import { hasGivenToken } from './admin-token.ts'
 import { namesKey } from './cluster-key.ts'
@@ -25,10 +26,10 @@ export const withTokenFileOptions = (
   )
 
 /** @throws UsageError if the configuration is invalid or the node has no data directory yet. */
-export const tokenFile = async (context: Context, options: TokenFileOptions): Promise<string> => {
-  if (options.file !== undefined && options.file !== '') return context.path(options.file, '--file')
+export const tokenFile = async (terminal: Terminal, options: TokenFileOptions): Promise<string> => {
+  if (options.file !== undefined && options.file !== '') return terminal.path(options.file, '--file')
   const { adminTokenFile } = await import('@rollcall/node/admin-tokens')
-  const config = await nodeConfig(context, options)
+  const config = await nodeConfig(terminal, options)
   const { node, security } = config
   if (security.adminTokenFile === '' && !existsSync(node.dataDir))
     throw new UsageError(`no node has its data in ${node.dataDir}: pass --data DIR, --config FILE or --file FILE.`)
@@ -39,22 +40,26 @@ export const tokenFile = async (context: Context, options: TokenFileOptions): Pr
  * Returns the token file of the node on this machine, if there is one. Any folder is not enough: it may be one whose cluster key
  * is in the safe. @throws UsageError if the configuration is invalid.
  */
-export const ownTokenFile = async (context: Context, options: DataOptions): Promise<string | undefined> => {
+export const ownTokenFile = async (terminal: Terminal, options: DataOptions): Promise<string | undefined> => {
   const { adminTokenFile } = await import('@rollcall/node/admin-tokens')
   const { MEMBERSHIP_FILE } = await import('@rollcall/data/files')
-  const config = await nodeConfig(context, options)
+  const config = await nodeConfig(terminal, options)
   const file = adminTokenFile(config)
   const hasNode = config.security.adminTokenFile !== '' || existsSync(join(config.node.dataDir, MEMBERSHIP_FILE))
   return hasNode || existsSync(file) ? file : undefined
 }
 
 /**
- * Returns the context for the node that runs in the data directory, unless the user has chosen a registry. `token mint --data DIR`
+ * Returns the connection to the node that runs in the data directory, unless the user has chosen a registry. `token mint --data DIR`
  * thus works at any port. A user's token goes there only if the user has named that directory.
  */
-export const atOwnNode = async (context: Context, options: TokenFileOptions): Promise<Context> => {
-  if (options.file !== undefined || context.registries.source !== 'default') return context
-  if (hasGivenToken(context) && !namesKey(context, options)) return context
-  const urls = originsOfNode(await dataFolder(context, options))
-  return urls.length === 0 || urls.includes(DEFAULT_REGISTRY) ? context : context.at(urls)
+export const atOwnNode = async (
+  terminal: Terminal,
+  connection: Connection,
+  options: TokenFileOptions,
+): Promise<Connection> => {
+  if (options.file !== undefined || connection.registries.source !== 'default') return connection
+  if (hasGivenToken(connection) && !namesKey(connection, options)) return connection
+  const urls = originsOfNode(await dataFolder(terminal, options))
+  return urls.length === 0 || urls.includes(DEFAULT_REGISTRY) ? connection : connection.at(urls)
 }

@@ -1,9 +1,11 @@
 /** Token for commands that only an operator may run, and for registrations at closed nodes. */
 import { RollcallClient } from '@rollcall/client'
 import type { Command } from 'commander'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Purpose } from '../program/credential.ts'
 import { UsageError } from '../program/failure.ts'
-import { tokenIn } from './token-text.ts'
+
+const PRIVILEGED: Purpose = { isPrivileged: true }
 
 /** Tells in the help that the command also takes the admin token. The program reads the option itself. */
 export const withTokenOption = (command: Command): Command =>
@@ -13,8 +15,8 @@ export const withTokenOption = (command: Command): Command =>
  * @param what operation that needs the token, as the start of a sentence.
  * @throws UsageError if no valid token is given and nobody has logged in; CommandError if the login cannot be used.
  */
-export const adminToken = async (context: Context, what: string, needs = 'an admin token'): Promise<string> => {
-  const given = await givenToken(context)
+export const adminToken = async (connection: Connection, what: string, needs = 'an admin token'): Promise<string> => {
+  const given = await givenToken(connection)
   if (given !== undefined) return given
   throw new UsageError(
     `${what} needs ${needs}: pass --token, set ROLLCALL_ADMIN_TOKEN, or run \`rollcall login\` if the cluster has an issuer. \`rollcall token mint\` creates such a token.`,
@@ -22,26 +24,29 @@ export const adminToken = async (context: Context, what: string, needs = 'an adm
 }
 
 /** Like `adminToken`, but returns undefined if there is none. */
-export const givenToken = async (context: Context): Promise<string | undefined> =>
-  tokenWithoutLogin(context) ?? context.login?.requireToken()
+export const givenToken = async (connection: Connection): Promise<string | undefined> => {
+  const credential = connection.credential(PRIVILEGED)
+  return credential.kind === 'login' ? credential.login.requireToken() : tokenWithoutLogin(connection)
+}
 
-export const tokenWithoutLogin = (context: Context): string | undefined => ownToken(context) ?? context.token
+export const tokenWithoutLogin = (connection: Connection): string | undefined => {
+  const credential = connection.credential(PRIVILEGED)
+  return 'read' in credential ? credential.read() : undefined
+}
 
-export const hasGivenToken = (context: Context): boolean => ownToken(context) !== undefined || context.hasTokenOrLogin
+export const hasGivenToken = (connection: Connection): boolean => connection.credential(PRIVILEGED).kind !== 'none'
 
 /**
  * Returns the token for a registration, if it is not the one that goes with every request. @throws UsageError if either is
  * invalid, before the command creates a key.
  */
-export const registrationToken = (context: Context): { readonly adminToken?: string } => {
-  const [given, usual] = [ownToken(context), context.tokens]
-  return given === undefined || usual.includes(given) ? {} : { adminToken: given }
+export const registrationToken = (connection: Connection): { readonly adminToken?: string } => {
+  const usual = connection.given.tokens
+  const credential = connection.credential(PRIVILEGED)
+  const token = credential.kind === 'admin' ? credential.read() : undefined
+  return token === undefined || usual.includes(token) ? {} : { adminToken: token }
 }
 
-/** Reads never carry this variable: they may go to the registry of someone else. */
-const ownToken = (context: Context): string | undefined =>
-  context.hasTokenOption ? undefined : tokenIn(context.environment.ROLLCALL_ADMIN_TOKEN, 'admin token')
-
 /** Returns a client that also reads with the admin token, which a private registry requires. */
-export const adminClient = (context: Context, token: string): RollcallClient =>
-  new RollcallClient({ ...context.clientOptions(context.registries.urls), token })
+export const adminClient = (connection: Connection, token: string): RollcallClient =>
+  new RollcallClient({ ...connection.clientOptions(connection.registries.urls), token })

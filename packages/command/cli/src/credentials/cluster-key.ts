@@ -4,25 +4,25 @@ import { dirname } from 'node:path'
 import type { ClusterKey, Config, ListedInvitation } from '@rollcall/node'
 import { isLoopback } from '@rollcall/protocol'
 import { type DataOptions, nodeConfig } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { hasGivenToken } from './admin-token.ts'
 
 /** @throws UsageError if the configuration is invalid or the cluster key is missing. */
 export const withClusterKey = <T>(
-  context: Context,
+  connection: Connection,
   options: DataOptions,
   use: (config: Config, node: typeof import('@rollcall/node')) => Promise<T>,
-): Promise<T> => withKeyConfig(context, options, async (config) => use(config, await import('@rollcall/node')))
+): Promise<T> => withKeyConfig(connection, options, async (config) => use(config, await import('@rollcall/node')))
 
 const withKeyConfig = async <T>(
-  context: Context,
+  connection: Connection,
   options: DataOptions,
   use: (config: Config, node: typeof import('@rollcall/node/cluster-key')) => Promise<T>,
 ): Promise<T> => {
   const node = await import('@rollcall/node/cluster-key')
-  const saved = namesKey(context, options) ? undefined : context.savedCluster?.folder
-  const config = await nodeConfig(context, saved === undefined ? options : { ...options, data: saved })
+  const saved = namesKey(connection, options) ? undefined : connection.savedCluster?.folder
+  const config = await nodeConfig(connection.terminal, saved === undefined ? options : { ...options, data: saved })
   try {
     return await use(config, node)
   } catch (error) {
@@ -37,37 +37,37 @@ const withKeyConfig = async <T>(
 const NAMING_VARIABLES = ['ROLLCALL_NODE_DATA_DIR', 'ROLLCALL_CONFIG', 'ROLLCALL_MESH_CLUSTER_KEY_FILE']
 
 /** Returns true if the user has said where the key is. Otherwise it is in the folder of the context, or in `./data`. */
-export const namesKey = ({ environment }: Context, { data, config, set }: DataOptions): boolean =>
+export const namesKey = ({ terminal: { environment } }: Connection, { data, config, set }: DataOptions): boolean =>
   (data ?? config ?? set) !== undefined || NAMING_VARIABLES.some((name) => environment[name])
 
 /** Returns the folder of the key, which may be in the safe, with the invitations that are listed there. */
 export const invitationsOfKey = (
-  context: Context,
+  connection: Connection,
   options: DataOptions,
 ): Promise<{ readonly folder: string; readonly listed: readonly ListedInvitation[] }> =>
-  withKeyConfig(context, options, async (config, { clusterKeyFile, listedInvitations }) => {
+  withKeyConfig(connection, options, async (config, { clusterKeyFile, listedInvitations }) => {
     const folder = dirname(clusterKeyFile(config).path)
     return { folder, listed: listedInvitations(folder) }
   })
 
 /** One command can sign hundreds of decisions. */
-const keys = new WeakMap<Context, Map<string, Promise<ClusterKey>>>()
+const keys = new WeakMap<Connection, Map<string, Promise<ClusterKey>>>()
 
 /** Reads the cluster key. All later requests of the command prove it, and need no token. @throws UsageError */
-export const clusterKey = async (context: Context, options: DataOptions): Promise<ClusterKey> => {
+export const clusterKey = async (connection: Connection, options: DataOptions): Promise<ClusterKey> => {
   const key = await keys
-    .getOrInsert(context, new Map())
+    .getOrInsert(connection, new Map())
     .getOrInsertComputed(JSON.stringify([options.data, options.config, options.set]), () =>
-      withKeyConfig(context, options, (config, node) => node.requireClusterKey(config)),
+      withKeyConfig(connection, options, (config, node) => node.requireClusterKey(config)),
     )
-  context.prove(key)
+  connection.prove(key)
   return key
 }
 
 /** Like `clusterKey`, but returns false if the key is missing, or cannot be used. */
-export const hasClusterKey = async (context: Context, options: DataOptions): Promise<boolean> => {
+export const hasClusterKey = async (connection: Connection, options: DataOptions): Promise<boolean> => {
   try {
-    await clusterKey(context, options)
+    await clusterKey(connection, options)
     return true
   } catch (error) {
     if (error instanceof UsageError) return false
@@ -79,14 +79,14 @@ export const hasClusterKey = async (context: Context, options: DataOptions): Pro
  * For reads that a token allows too. Unless the options name the key, it is optional, and used only at this machine: the
  * registry of someone else could repeat the request here.
  */
-export const clusterKeyIfAny = async (context: Context, options: DataOptions): Promise<void> => {
+export const clusterKeyIfAny = async (connection: Connection, options: DataOptions): Promise<void> => {
   const isNamed = (options.data ?? options.config) !== undefined
-  if (!isNamed && (!isAtThisMachine(context) || context.token !== undefined)) return
-  const key = await clusterKey(context, options).catch((error: unknown) => {
+  if (!isNamed && (!isAtThisMachine(connection) || connection.token !== undefined)) return
+  const key = await clusterKey(connection, options).catch((error: unknown) => {
     if (isNamed || !(error instanceof UsageError)) throw error
   })
-  if (key !== undefined && !isNamed && context.login !== undefined)
-    context.note('using the cluster key on this machine, so this can show more than your login allows')
+  if (key !== undefined && !isNamed && connection.login !== undefined)
+    connection.terminal.note('using the cluster key on this machine, so this can show more than your login allows')
 }
 
 interface Ways<T> {
@@ -100,10 +100,10 @@ interface Ways<T> {
  * Does something with the cluster key if the options name it or this machine has it, and otherwise with a token. A key that the
  * options do not name may be that of another cluster, such as one for trying things out. @throws UsageError if there is neither.
  */
-export const withKeyOrToken = async <T>(context: Context, options: DataOptions, ways: Ways<T>): Promise<T> => {
+export const withKeyOrToken = async <T>(connection: Connection, options: DataOptions, ways: Ways<T>): Promise<T> => {
   const mayUseToken = (): boolean =>
-    (options.data ?? options.config) === undefined && (ways.bringsToken === true || hasGivenToken(context))
-  const [key] = await Promise.allSettled([clusterKey(context, options)])
+    (options.data ?? options.config) === undefined && (ways.bringsToken === true || hasGivenToken(connection))
+  const [key] = await Promise.allSettled([clusterKey(connection, options)])
   if (key.status === 'fulfilled')
     return ways
       .withKey()
@@ -125,5 +125,5 @@ export class ForeignKeyError extends CommandError {
   }
 }
 
-export const isAtThisMachine = (context: Context): boolean =>
-  context.registries.urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')))
+export const isAtThisMachine = (connection: Connection): boolean =>
+  connection.registries.urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')))

@@ -10,18 +10,22 @@ import {
   withoutTeamKey,
 } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { adminClient, adminToken, givenToken } from './admin-token.ts'
 import { clusterKey, ForeignKeyError, withKeyOrToken } from './cluster-key.ts'
 import { submitDecision } from './decide.ts'
 
-export const listClusterTokens = async (context: Context, options: DataOptions): Promise<readonly TokenJson[]> => {
+export const listClusterTokens = async (
+  connection: Connection,
+  options: DataOptions,
+): Promise<readonly TokenJson[]> => {
   const path = '/v1/cluster/tokens'
   const asAdmin = async (): Promise<JsonObject> =>
-    adminClient(context, await adminToken(context, 'Listing tokens')).read(path)
-  const { tokens } = await withKeyOrToken(context, options, {
-    withKey: async () => withOwnKey((await keyHolder(context, options)).read(path)),
+    adminClient(connection, await adminToken(connection, 'Listing tokens')).read(path)
+  const { tokens } = await withKeyOrToken(connection, options, {
+    withKey: async () => withOwnKey((await keyHolder(connection, options)).read(path)),
     withToken: asAdmin,
   })
   return Array.isArray(tokens) ? (tokens as TokenJson[]) : []
@@ -38,14 +42,15 @@ export const clusterTokenId = (text: string): string => {
 }
 
 export const revokeClusterToken = (
-  context: Context,
+  connection: Connection,
   options: DataOptions,
   tokenId: string,
 ): Promise<ConfirmationJson> =>
-  submitDecision(context, options, { kind: 'revoke', subjects: [], tokenId, nowMs: context.nowMs() }).catch(
+  submitDecision(connection, options, { kind: 'revoke', subjects: [], tokenId, nowMs: Date.now() }).catch(
     (error: unknown) => {
       // A decision is kept for good, so a child is revoked by a request that proves the cluster key.
-      if (error instanceof RollcallError && error.details?.child === true) return context.client().revokeToken(tokenId)
+      if (error instanceof RollcallError && error.details?.child === true)
+        return connection.client().revokeToken(tokenId)
       throw error
     },
   )
@@ -62,13 +67,18 @@ export interface Revocation {
  * Also succeeds for a token that is revoked already, so that a repetition can finish the rest.
  * @param text the id of the token, or the token itself, which then needs no other credential.
  */
-export const revokeAnyhow = (context: Context, options: DataOptions, text: string): Promise<Revocation> => {
+export const revokeAnyhow = (
+  terminal: Terminal,
+  connection: Connection,
+  options: DataOptions,
+  text: string,
+): Promise<Revocation> => {
   const [id, isToken] = [clusterTokenId(text), text.startsWith(CLUSTER_TOKEN_PREFIX)]
   const done = `revoked the token ${id}`
   const revoke = async (token: string): Promise<Revocation> => {
-    const { has_instances: hasInstances, ...spread } = await context.change(
+    const { has_instances: hasInstances, ...spread } = await terminal.change(
       done,
-      adminClient(context, token).revokeToken(id, token),
+      adminClient(connection, token).revokeToken(id, token),
     )
     const isOwn = token.startsWith(CLUSTER_TOKEN_PREFIX) && clusterTokenId(token) === id
     return { spread, by: isOwn || hasInstances !== undefined ? 'itself' : token, hasInstances }
@@ -78,15 +88,15 @@ export const revokeAnyhow = (context: Context, options: DataOptions, text: strin
     throw error
   }
   const withToken = async (): Promise<Revocation> => {
-    if (!isToken) return revoke(await adminToken(context, 'Revoking a token by its id'))
+    if (!isToken) return revoke(await adminToken(connection, 'Revoking a token by its id'))
     // The audit log should name an admin who has found the token, but nobody's own credential may stand in the way.
-    const [own] = await Promise.allSettled([givenToken(context)])
+    const [own] = await Promise.allSettled([givenToken(connection)])
     if (own.status === 'rejected' || own.value === undefined) return revoke(text)
     return revoke(own.value).catch((error: unknown) => (isDenial(error) ? revoke(text) : Promise.reject(error)))
   }
-  return withKeyOrToken(context, options, {
+  return withKeyOrToken(connection, options, {
     withKey: async () => ({
-      spread: await context.change(done, revokeClusterToken(context, options, id).catch(unlessRepeated)),
+      spread: await terminal.change(done, revokeClusterToken(connection, options, id).catch(unlessRepeated)),
     }),
     withToken,
     bringsToken: isToken,
@@ -96,8 +106,8 @@ export const revokeAnyhow = (context: Context, options: DataOptions, text: strin
 export const isClusterTokenId = (text: string): boolean => text.length === TOKEN_ID_CHARS && /^[0-9a-f]+$/.test(text)
 
 /** Returns a client that proves the cluster key, so that no token is needed to create the first one. */
-export const keyHolder = async (context: Context, options: DataOptions): Promise<RollcallClient> =>
-  context.client(await clusterKey(context, options))
+export const keyHolder = async (connection: Connection, options: DataOptions): Promise<RollcallClient> =>
+  connection.client(await clusterKey(connection, options))
 
 /** Explains a denial of a request that proves the cluster key. */
 export const withOwnKey = <T>(request: Promise<T>): Promise<T> =>

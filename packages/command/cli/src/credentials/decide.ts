@@ -5,8 +5,9 @@ import { RollcallError } from '@rollcall/client'
 import type { JsonObject } from '@rollcall/protocol'
 import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject, signDecision } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { clusterKey, ForeignKeyError } from './cluster-key.ts'
 
 const NAMED_MAX = 3
@@ -22,32 +23,33 @@ export const subjectsOf = (texts: readonly string[]): readonly Subject[] =>
 /**
  * Signs and sends the decisions, split by the maximum number of subjects. Everything that the subjects signed up to
  * `issuedAtMs` becomes void. Returns how far all of them have spread.
- * @param done says what the decision has done to its subjects, as for `Context.change`. It gets their ids, or their number.
+ * @param done says what the decision has done to its subjects, as for `Terminal.change`. It gets their ids, or their number.
  */
 export const decideAll = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: DataOptions,
   what: { readonly kind: DecisionKind; readonly subjects: readonly Subject[]; readonly issuedAtMs?: number },
   done: (subjects: string) => string,
 ): Promise<ConfirmationJson> => {
-  const { kind, subjects, issuedAtMs: nowMs = context.nowMs() } = what
+  const { kind, subjects, issuedAtMs: nowMs = Date.now() } = what
   let spread: ConfirmationJson = {}
   for (let at = 0; at < subjects.length; at += LIMITS.decisionSubjectsMax) {
     const part = subjects.slice(at, at + LIMITS.decisionSubjectsMax)
     const named = subjects.length <= NAMED_MAX ? part.join(', ') : `${part.length} ids from ${part[0]} on`
-    spread = await context.change(done(named), submitDecision(context, options, { kind, subjects: part, nowMs }))
+    spread = await terminal.change(done(named), submitDecision(connection, options, { kind, subjects: part, nowMs }))
   }
   return spread
 }
 
 export const submitDecision = async (
-  context: Context,
+  connection: Connection,
   options: DataOptions,
   { nowMs, ...content }: Omit<Decision, 'issuedAtMs'> & { readonly nowMs: number },
 ): Promise<ConfirmationJson & JsonObject> => {
-  const signed = await signDecision(await clusterKey(context, options), { ...content, issuedAtMs: nowMs })
+  const signed = await signDecision(await clusterKey(connection, options), { ...content, issuedAtMs: nowMs })
   try {
-    return await context.client().decide(signed)
+    return await connection.client().decide(signed)
   } catch (error) {
     throw error instanceof RollcallError && error.code === 'signature_invalid' ? new ForeignKeyError(error.code) : error
   }

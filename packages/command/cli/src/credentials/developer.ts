@@ -4,20 +4,21 @@ import { nativeSigner } from '@rollcall/identity/node'
 import { type Fqan, type Json, parseFqan, type Signer } from '@rollcall/protocol'
 import { InvalidArgumentError } from 'commander'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 
 /** @throws LocalError if the key cannot be read. */
-export const developerInUse = async (context: Context): Promise<DeveloperClient> => {
-  const signer = await signerInUse(context)
-  return new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer })
+export const developerInUse = async (connection: Connection): Promise<DeveloperClient> => {
+  const signer = await signerInUse(connection)
+  return new DeveloperClient({ ...connection.clientOptions(connection.registries.urls), signer })
 }
 
 /** Returns the team of the token, unless the user has named a key file. */
-export const teamInUse = (context: Context): Team | undefined => (context.hasChosenKey ? undefined : context.team)
+export const teamInUse = (connection: Connection): Team | undefined =>
+  connection.keyFile.isChosen ? undefined : connection.team
 
 /** @throws LocalError if the key cannot be read. */
-export const signerInUse = async (context: Context): Promise<Signer> =>
-  teamInUse(context)?.signer ?? nativeSigner((await context.key()).seed)
+export const signerInUse = async (connection: Connection): Promise<Signer> =>
+  teamInUse(connection)?.signer ?? nativeSigner((await connection.keyFile.read()).seed)
 
 /** Parses a full name such as `registry/handle/name` or `handle/name`. */
 export const fullName = (text: string): Fqan => {

@@ -11,7 +11,7 @@ import {
 } from '@rollcall/protocol'
 import type { ProfileOptions } from '../agent/profile-options.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 
 /** Lists the public key and the ids derived from it. One key is an agent, a service and a developer, with three ids. */
@@ -47,16 +47,16 @@ export const signsFor = (pair: Pick<KeyPair, 'publicKey'>, id: EntityId): 'entit
 
 /** Creates the proof of --developer-key, or else of the team of the token. @throws UsageError if the key file names another developer key. */
 export const proofFor = async (
-  context: Context,
+  connection: Connection,
   pair: KeyPair,
   options: Pick<ProfileOptions, 'developerKey' | 'index'>,
 ): Promise<DeveloperProof | undefined> => {
   if (options.developerKey === undefined) {
-    const { team } = context
+    const { team } = connection
     if (options.index === undefined) return team && developerProof(team.signer, pair.publicKey, 0)
     throw new UsageError('--index requires --developer-key.')
   }
-  const developer = await context.key(options.developerKey)
+  const developer = await connection.keyFile.read(options.developerKey)
   const { derivedFrom } = pair
   if (derivedFrom !== undefined && !equalBytes(derivedFrom.developerPublicKey, developer.publicKey)) {
     throw new UsageError(`the key of the instance was not derived from the key in ${options.developerKey}.`)

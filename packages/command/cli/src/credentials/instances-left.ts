@@ -1,6 +1,6 @@
 /** Finds the instances that a login or a node's token has registered. Their heartbeats need neither, so they go on getting requests. */
 import { counted } from '../output/counted.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { fullName, readChanges } from '../remote/changes.ts'
 
@@ -8,12 +8,12 @@ const NAMED_MAX = 20
 
 /** @param token an admin's. @throws CommandError if there are some. */
 export const requireNoInstances = async (
-  context: Context,
+  connection: Connection,
   subject: string,
   token: string,
   urls?: readonly string[],
 ): Promise<void> => {
-  const { changes } = await readChanges(context, { registered_by: subject, limit: '1000' }, token, urls)
+  const { changes } = await readChanges(connection, { registered_by: subject, limit: '1000' }, token, urls)
   const instances = [...new Map(changes.map((one) => [one.subject, fullName(one)]))]
   if (instances.length === 0) return
   const named = instances.slice(0, NAMED_MAX)

@@ -22,8 +22,9 @@ import {
 } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
 import { warnOfUnconfirmed } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { adminClient } from './admin-token.ts'
 import { keyHolder, withOwnKey } from './cluster-tokens.ts'
 import { submitDecision } from './decide.ts'
@@ -93,20 +94,21 @@ const draftOf = (
 
 /** Changes nothing in the cluster. For a parent, it saves the key file, which must not be lost once the token counts. */
 export const prepareClusterToken = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: DataOptions,
   rights: Rights,
 ): Promise<PreparedToken> => {
   const { scopes, tools, replaces, keptChildren = [] } = rights
-  const client = await keyHolder(context, options)
+  const client = await keyHolder(connection, options)
   const teams = await Promise.all(rights.teams.map((team) => teamOf((path) => withOwnKey(client.read(path)), team)))
-  await warnOfUnmatched(context, client, tools)
-  const nowMs = context.nowMs()
+  await warnOfUnmatched(terminal, client, tools)
+  const nowMs = Date.now()
   const { minted, grant } = draftOf(rights, [...new Set(teams)], nowMs)
-  const key = scopes.includes('mint') ? await createParentKey(context, minted.id) : undefined
+  const key = scopes.includes('mint') ? await createParentKey(terminal, connection, minted.id) : undefined
   const parenthood = key && { publicKey: key.publicKey, keptChildren }
   const submit = (): Promise<ConfirmationJson> =>
-    submitDecision(context, options, { kind: 'grant', subjects: [], grant: { ...grant, parenthood }, nowMs }).catch(
+    submitDecision(connection, options, { kind: 'grant', subjects: [], grant: { ...grant, parenthood }, nowMs }).catch(
       async (error: unknown) => {
         // The file would be in the way of a repetition.
         if (key !== undefined && error instanceof RollcallError && error.code === 'feature_unavailable')
@@ -115,14 +117,19 @@ export const prepareClusterToken = async (
       },
     )
   const done = replaces ? `replaced the token ${replaces.id} by ${minted.id}` : `created the token ${minted.id}`
-  return { minted: { ...minted, key_file: key?.path }, grant: () => context.change(done, submit()) }
+  return { minted: { ...minted, key_file: key?.path }, grant: () => terminal.change(done, submit()) }
 }
 
-const prepareChild = async (context: Context, parent: Parent, rights: Rights): Promise<PreparedToken> => {
+const prepareChild = async (
+  terminal: Terminal,
+  connection: Connection,
+  parent: Parent,
+  rights: Rights,
+): Promise<PreparedToken> => {
   const { id: parentId, expires_at: parentEnd } = parent.rights
-  const client = adminClient(context, parent.token)
+  const client = adminClient(connection, parent.token)
   const teams = await Promise.all(rights.teams.map((team) => teamOfChild(client, parent, team)))
-  const issuedAtMs = context.nowMs()
+  const issuedAtMs = Date.now()
   const leftMs = parentEnd === undefined ? Number.POSITIVE_INFINITY : Date.parse(parentEnd) - issuedAtMs
   const { lifetimeMs = CHILD_LIFETIME_MS } = rights
   const expected = { ...rights, lifetimeMs: Math.min(lifetimeMs, leftMs) }
@@ -130,8 +137,8 @@ const prepareChild = async (context: Context, parent: Parent, rights: Rights): P
   const excess = beyondParent(grant, rightsOf(parent.rights))
   if (excess !== undefined) throw new UsageError(`a token cannot do more than its parent ${parentId}: ${excess}.`)
   if (leftMs < (rights.lifetimeMs ?? 0))
-    context.warn(`the token ends earlier than you asked, with its parent at ${parentEnd}, unless that is replaced`)
-  await warnOfUnmatched(context, client, rights.tools)
+    terminal.warn(`the token ends earlier than you asked, with its parent at ${parentEnd}, unless that is replaced`)
+  await warnOfUnmatched(terminal, client, rights.tools)
   // It gets its whole lifetime, which counts once a successor of the parent has kept it.
   const child = signChild(parent.signer, {
     parentId,
@@ -140,21 +147,22 @@ const prepareChild = async (context: Context, parent: Parent, rights: Rights): P
   })
   return {
     minted: { ...minted, parent: parentId },
-    grant: () => context.change(`created the token ${minted.id}`, client.addChildToken(child, parent.token)),
+    grant: () => terminal.change(`created the token ${minted.id}`, client.addChildToken(child, parent.token)),
   }
 }
 
-/** The caller prints it with `Context.secret`. If that fails, nothing is lost but a token that nobody has seen. */
+/** The caller prints it with `Terminal.secret`. If that fails, nothing is lost but a token that nobody has seen. */
 export const mintClusterToken = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   signer: Parent | DataOptions,
   rights: Rights,
 ): Promise<Minted> => {
   const { minted, grant } = await ('signer' in signer
-    ? prepareChild(context, signer, rights)
-    : prepareClusterToken(context, signer, rights))
-  context.ifUnfinished(keyAdvice(minted) + unprintedAdvice(minted.id))
-  warnOfUnconfirmed(context, await grant())
+    ? prepareChild(terminal, connection, signer, rights)
+    : prepareClusterToken(terminal, connection, signer, rights))
+  terminal.ifUnfinished(keyAdvice(minted) + unprintedAdvice(minted.id))
+  warnOfUnconfirmed(terminal, await grant())
   return minted
 }
 

@@ -2,11 +2,11 @@
 import type { TokenJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import { CLUSTER_TOKEN_PREFIX, type Grant, parseDeveloperId, parseSelection, SCOPES } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
 
-export const describeToken = async (context: Context, token: string, timeoutMs?: number): Promise<TokenJson> => {
-  const client = context.clientOf(context.registries.urls, undefined, { token, ...(timeoutMs && { timeoutMs }) })
+export const describeToken = async (connection: Connection, token: string, timeoutMs?: number): Promise<TokenJson> => {
+  const client = connection.clientOf(connection.registries.urls, undefined, { token, ...(timeoutMs && { timeoutMs }) })
   return (await client.read('/v1/cluster/tokens/self')) as TokenJson
 }
 
@@ -23,11 +23,11 @@ export const rightsOf = ({ id, scopes, teams, tools }: TokenJson): Pick<Grant, '
 }
 
 /** Call it after a look-up has failed. Returns true if the token can call tools, but cannot read the registry. */
-export const mayOnlyCall = async (context: Context, failure: unknown): Promise<boolean> => {
-  const { token } = context
+export const mayOnlyCall = async (connection: Connection, failure: unknown): Promise<boolean> => {
+  const { token } = connection
   const isUnanswered = failure instanceof RollcallError && (failure.http ?? 500) >= 500
   if (isUnanswered || !token?.startsWith(CLUSTER_TOKEN_PREFIX)) return false
-  const [own] = await Promise.allSettled([describeToken(context, token)])
+  const [own] = await Promise.allSettled([describeToken(connection, token)])
   return own.status === 'fulfilled' && own.value.scopes.includes('call') && !own.value.scopes.some(mayRead)
 }
 

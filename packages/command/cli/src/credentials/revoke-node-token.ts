@@ -2,18 +2,20 @@
 import { originsOfNode } from '@rollcall/identity/node'
 import { listTokens, mintToken, revokeToken } from '@rollcall/node/admin-tokens'
 import { nodeConfig } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, LocalError, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type TokenFileOptions, tokenFile } from './admin-token-file.ts'
 import { requireNoInstances } from './instances-left.ts'
 import type { RevokeOptions } from './token-instances.ts'
 
 export const revokeNodeToken = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   id: string,
   options: TokenFileOptions & RevokeOptions,
 ): Promise<undefined> => {
-  const file = await tokenFile(context, options).catch((error: unknown) => {
+  const file = await tokenFile(terminal, options).catch((error: unknown) => {
     if (!(error instanceof UsageError)) throw error
     throw new UsageError(
       `${id} is not the id of a token of the cluster, which \`rollcall token list\` shows. If it is that of a single node: ${error.message}`,
@@ -27,13 +29,13 @@ export const revokeNodeToken = async (
       message: `no token ${id} in ${file}; \`rollcall token list\` shows the ids. To end a person's logins, pass ISSUER#SUB`,
     })
   revokeToken(file, id)
-  context.changed(`revoked the token ${id}`)
-  context.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })
+  terminal.changed(`revoked the token ${id}`)
+  terminal.result({ json: { id, revoked: true, file }, quiet: [id], human: [`revoked ${id}`] })
   if (revoked.scope !== 'admin' || options.keepInstances) return
 
   const remedy = 'Look for its registrations in `rollcall audit log`, and end them with `rollcall remove`.'
-  context.ifUnfinished(remedy)
-  const urls = originsOfNode((await nodeConfig(context, options)).node.dataDir)
+  terminal.ifUnfinished(remedy)
+  const urls = originsOfNode((await nodeConfig(terminal, options)).node.dataDir)
   if (urls.length === 0) {
     if (options.strict === false) return
     const message = 'no node runs in the data directory, so instances that the token registered may still get requests'
@@ -42,7 +44,7 @@ export const revokeNodeToken = async (
   // Only an admin may read the audit log. Who can write this file is one, and need not paste a token for it.
   const { token, entry } = mintToken(file, `looks for the instances of ${id}`)
   try {
-    await requireNoInstances(context, `token:${id}`, token, urls)
+    await requireNoInstances(connection, `token:${id}`, token, urls)
   } finally {
     revokeToken(file, entry.id)
   }

@@ -3,8 +3,9 @@ import type { ConfirmationJson } from '@rollcall/answers'
 import { DeveloperClient, RollcallError } from '@rollcall/client'
 import type { DeveloperId, JsonObject, Signer } from '@rollcall/protocol'
 import type { DataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { bannedIds } from '../remote/unknown-subjects.ts'
 import { listClusterTokens, revokeClusterToken } from './cluster-tokens.ts'
 import { decideAll, submitDecision } from './decide.ts'
@@ -19,15 +20,16 @@ export interface PreparedTeam {
 
 /** Changes nothing. @throws CommandError if the name or the key is taken. */
 export const prepareTeam = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   name: string,
   options: TeamKeyOptions,
   teams: readonly ListedTeam[],
 ): Promise<PreparedTeam> => {
-  const { id, signer } = await teamKey(context, name, options)
+  const { id, signer } = await teamKey(connection, name, options)
   const [holder, developer] = await Promise.all([
-    found(context, `/v1/handles/${name}`),
-    found(context, `/v1/developers/${id}`),
+    found(connection, `/v1/handles/${name}`),
+    found(connection, `/v1/developers/${id}`),
   ])
   const other = holder?.developer_id ?? teams.find((team) => team.name === name)?.developer_id ?? id
   if (other !== id && teams.some((team) => team.developer_id === other))
@@ -38,7 +40,7 @@ export const prepareTeam = async (
     )
   const handle = developer?.dev_handle || teams.find((team) => team.developer_id === id)?.name || name
   if (handle !== name) throw conflict(`this key has the name ${handle}; run \`rollcall team create ${handle}\` with it`)
-  if (holder === undefined && (await bannedIds(context)).includes(id))
+  if (holder === undefined && (await bannedIds(connection)).includes(id))
     throw new CommandError({
       code: 'banned',
       exit: EXIT.rejected,
@@ -48,17 +50,17 @@ export const prepareTeam = async (
   const create = async (): Promise<void> => {
     // Comes first, so that nothing has changed if it is refused.
     if (isNew)
-      await context.change(
+      await terminal.change(
         `created the team ${name}`,
-        submitDecision(context, options, { kind: 'manage', subjects: [], team: { id, name }, nowMs: context.nowMs() }),
+        submitDecision(connection, options, { kind: 'manage', subjects: [], team: { id, name }, nowMs: Date.now() }),
       )
-    if (holder === undefined) await context.change(`claimed the name ${name}`, claimName(context, signer, name))
+    if (holder === undefined) await terminal.change(`claimed the name ${name}`, claimName(connection, signer, name))
   }
   return { id, name, isNew, create }
 }
 
-const found = (context: Context, path: string): Promise<JsonObject | undefined> =>
-  context
+const found = (connection: Connection, path: string): Promise<JsonObject | undefined> =>
+  connection
     .client()
     .read(path)
     .catch((error: unknown) =>
@@ -67,8 +69,8 @@ const found = (context: Context, path: string): Promise<JsonObject | undefined> 
 
 const conflict = (message: string): CommandError => new CommandError({ code: 'conflict', exit: EXIT.rejected, message })
 
-const claimName = async (context: Context, signer: Signer, name: string): Promise<void> => {
-  const developer = new DeveloperClient({ ...context.clientOptions(context.registries.urls), signer })
+const claimName = async (connection: Connection, signer: Signer, name: string): Promise<void> => {
+  const developer = new DeveloperClient({ ...connection.clientOptions(connection.registries.urls), signer })
   await developer.register({ name, handle: name }).catch((error: unknown) => {
     if (error instanceof RollcallError && error.code === 'already_registered') return developer.claimHandle(name)
     throw error
@@ -76,11 +78,11 @@ const claimName = async (context: Context, signer: Signer, name: string): Promis
 }
 
 export const tokensOfTeam = async (
-  context: Context,
+  connection: Connection,
   options: DataOptions,
   id: DeveloperId,
 ): Promise<readonly string[]> =>
-  (await listClusterTokens(context, options))
+  (await listClusterTokens(connection, options))
     .filter(({ teams }) => teams.some((team) => team.developer_id === id))
     .map((token) => token.id)
 
@@ -88,15 +90,16 @@ export const tokensOfTeam = async (
 const TOKENS_AT_ONCE = 50
 
 export const removeTeam = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: DataOptions,
   { developer_id: id, name }: Pick<ListedTeam, 'developer_id' | 'name'>,
   tokens: readonly string[],
 ): Promise<ConfirmationJson> => {
   const revoke = (token: string): Promise<unknown> =>
-    context.change(`revoked tokens of the team ${name}`, revokeClusterToken(context, options, token))
+    terminal.change(`revoked tokens of the team ${name}`, revokeClusterToken(connection, options, token))
   // First the tokens, with which running programs would register again.
   for (let at = 0; at < tokens.length; at += TOKENS_AT_ONCE)
     await Promise.all(tokens.slice(at, at + TOKENS_AT_ONCE).map(revoke))
-  return decideAll(context, options, { kind: 'remove', subjects: [id] }, () => `removed the team ${name}`)
+  return decideAll(terminal, connection, options, { kind: 'remove', subjects: [id] }, () => `removed the team ${name}`)
 }

@@ -11,7 +11,7 @@ import {
 } from '@rollcall/protocol'
 import { type Command, InvalidArgumentError } from 'commander'
 import type { DataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { clusterKey } from './cluster-key.ts'
 
@@ -37,23 +37,27 @@ export const withTeamName = (command: Command): Command =>
 
 /** Returns the key in --from-key, or else the one that derives from the cluster key and the name. */
 export const teamKey = async (
-  context: Context,
+  connection: Connection,
   name: string,
   options: TeamKeyOptions,
 ): Promise<{ readonly seed: Uint8Array; readonly signer: Signer; readonly id: DeveloperId }> => {
-  const cluster = await clusterKey(context, options)
-  const seed = options.fromKey === undefined ? cluster.teamSeed(name) : (await context.key(options.fromKey)).seed
+  const cluster = await clusterKey(connection, options)
+  const seed =
+    options.fromKey === undefined ? cluster.teamSeed(name) : (await connection.keyFile.read(options.fromKey)).seed
   const signer = nativeSigner(seed)
   return { seed, signer, id: developerIdOf(signer.publicKey) }
 }
 
-export const listTeams = async (context: Context, client = context.client()): Promise<readonly ListedTeam[]> => {
+export const listTeams = async (
+  connection: Connection,
+  client = connection.client(),
+): Promise<readonly ListedTeam[]> => {
   const { teams } = await client.read('/v1/teams')
   return (Array.isArray(teams) ? teams : []).filter((team): team is ListedTeam => isJsonObject(team))
 }
 
-export const findTeam = async (context: Context, name: string): Promise<ListedTeam> => {
-  const teams = await listTeams(context)
+export const findTeam = async (connection: Connection, name: string): Promise<ListedTeam> => {
+  const teams = await listTeams(connection)
   const team = teams.find((one) => one.name === name)
   if (team !== undefined) return team
   const others = teams.length === 0 ? '' : `; the cluster has ${teams.map((one) => one.name).join(', ')}`

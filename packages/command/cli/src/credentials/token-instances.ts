@@ -7,8 +7,9 @@ import { answerTo } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
 import { requireDone, riskOfLoss, type StrictOptions, spreadJson } from '../output/restriction.ts'
 import { table } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type ChangePage, fullName, gapOfChanges, readChanges } from '../remote/changes.ts'
 import { adminClient } from './admin-token.ts'
 import { clusterTokenId, listClusterTokens, liveChildrenIn, type Revocation, revokeAnyhow } from './cluster-tokens.ts'
@@ -25,7 +26,8 @@ interface Found extends ChangePage {
 }
 
 interface Job extends Revocation {
-  readonly context: Context
+  readonly terminal: Terminal
+  readonly connection: Connection
   readonly options: RevokeOptions
   readonly id: string
 }
@@ -34,18 +36,23 @@ const SHOWN_MAX = 20
 const NONE: Found = { changes: [], has_more: false, unanswered: [], gaps: [] }
 
 /** @param text the id of the token, or the token itself. */
-export const revokeWithInstances = async (context: Context, text: string, options: RevokeOptions): Promise<number> => {
+export const revokeWithInstances = async (
+  terminal: Terminal,
+  connection: Connection,
+  text: string,
+  options: RevokeOptions,
+): Promise<number> => {
   const id = clusterTokenId(text)
-  const children = await childrenOf(context, options, text)
-  if (children.length > 0) context.warn(`this also ends ${counted(children.length, 'token')} that ${id} has created`)
-  const job = { context, options, id, ...(await revokeAnyhow(context, options, text)) }
-  const found = await context.progress('finding its instances', instancesOf(job))
+  const children = await childrenOf(connection, options, text)
+  if (children.length > 0) terminal.warn(`this also ends ${counted(children.length, 'token')} that ${id} has created`)
+  const job = { terminal, connection, options, id, ...(await revokeAnyhow(terminal, connection, options, text)) }
+  const found = await terminal.progress('finding its instances', instancesOf(job))
   const entries = found.changes.map((one) => ({ entity_id: one.subject, name: fullName(one), registered_at: one.at }))
   const rows = entries.slice(0, SHOWN_MAX).map(({ name, entity_id, registered_at }) => [name, entity_id, registered_at])
   const count = `${found.has_more ? 'at least ' : ''}${counted(entries.length, 'instance')}`
-  if (!context.json && !context.quiet) {
+  if (!terminal.json && !terminal.quiet) {
     const listing = rows.length === 0 ? [] : [`it registered ${count}:`, ...table(['NAME', 'ID', 'REGISTERED'], rows)]
-    for (const line of [...riskOfLoss(job.spread), `revoked ${id}`, ...listing]) context.line(line)
+    for (const line of [...riskOfLoss(job.spread), `revoked ${id}`, ...listing]) terminal.line(line)
   }
   const choice = await choiceOf(job, entries.length > 0)
   const removes = choice === 'remove' && entries.length > 0
@@ -53,7 +60,7 @@ export const revokeWithInstances = async (context: Context, text: string, option
     ? await removeAll(job, found)
     : { removed: 0, last: found, spread: job.spread }
   const doubts = doubtsIn(last)
-  context.result({
+  terminal.result({
     json: {
       id,
       revoked: true,
@@ -69,29 +76,29 @@ export const revokeWithInstances = async (context: Context, text: string, option
     human: removes ? [deedOn(job, counted(removed, 'instance'))] : [],
   })
   // A revocation that most nodes lack matters more than what is left of its instances.
-  if (riskOfLoss(spread).length > 0) requireDone(context, options, { spread })
+  if (riskOfLoss(spread).length > 0) requireDone(terminal, options, { spread })
   if (choice !== 'keep')
     requireNoneLeft(job, job.hasInstances ? 'instances' : entries.length > 0 && !removes ? count : undefined, doubts)
-  requireDone(context, options, { spread })
-  if (job.hasInstances) context.warn('the token has registered instances, which only an admin can list')
-  for (const doubt of doubts) context.warn(`the token may have registered further instances: ${doubt}`)
+  requireDone(terminal, options, { spread })
+  if (job.hasInstances) terminal.warn('the token has registered instances, which only an admin can list')
+  for (const doubt of doubts) terminal.warn(`the token may have registered further instances: ${doubt}`)
   return EXIT.ok
 }
 
 /** Returns the ids of the valid children. Nothing may stop a revocation, so it returns none if it cannot list them. */
-const childrenOf = async (context: Context, options: DataOptions, text: string): Promise<readonly string[]> => {
+const childrenOf = async (connection: Connection, options: DataOptions, text: string): Promise<readonly string[]> => {
   const id = clusterTokenId(text)
-  const asker = text.startsWith(CLUSTER_TOKEN_PREFIX) ? context.with({ token: text }) : context
+  const asker = text.startsWith(CLUSTER_TOKEN_PREFIX) ? connection.with({ token: text }) : connection
   const [listed] = await Promise.allSettled([listClusterTokens(asker, options)])
-  return listed.status === 'fulfilled' ? liveChildrenIn(listed.value, id, context.nowMs()).map((child) => child.id) : []
+  return listed.status === 'fulfilled' ? liveChildrenIn(listed.value, id, Date.now()).map((child) => child.id) : []
 }
 
 /** Undefined if the user has not said it. */
-const choiceOf = async ({ context, options, by }: Job, hasAny: boolean): Promise<'remove' | 'keep' | undefined> => {
+const choiceOf = async ({ terminal, options, by }: Job, hasAny: boolean): Promise<'remove' | 'keep' | undefined> => {
   if (options.removeInstances) return 'remove'
   if (options.keepInstances) return 'keep'
   const question = `${by === undefined ? 'Remove them' : 'Take them out of routing'}? [y/n] `
-  const answer = (hasAny && (await answerTo(context, question))) || ''
+  const answer = (hasAny && (await answerTo(terminal, question))) || ''
   if (/^y(?:es)?$/i.test(answer)) return 'remove'
   return /^no?$/i.test(answer) ? 'keep' : undefined
 }
@@ -127,13 +134,13 @@ const doubtsIn = ({ problem, has_more: hasMore, unanswered, gaps }: Found): read
 ]
 
 /** The token is revoked by now, so a node that cannot tell must not hide that. */
-const instancesOf = async ({ context, id, by, hasInstances }: Job): Promise<Found> => {
+const instancesOf = async ({ connection, id, by, hasInstances }: Job): Promise<Found> => {
   if (by === 'itself')
     return typeof hasInstances === 'boolean'
       ? NONE
       : { ...NONE, problem: 'a node is silent or gone, and only an admin can see which' }
   try {
-    const page = await readChanges(context, { registered_by: `token:${id}`, limit: '1000' }, by)
+    const page = await readChanges(connection, { registered_by: `token:${id}`, limit: '1000' }, by)
     // One token can both register an instance and take it over.
     return { ...page, changes: [...new Map(page.changes.map((one) => [one.subject, one])).values()] }
   } catch (error) {
@@ -152,7 +159,7 @@ const removeAll = async (
   const removed = new Set<string>()
   const isLeft = ({ subject }: Found['changes'][number]): boolean => !removed.has(subject)
   let spread = job.spread
-  job.context.ifUnfinished('Its instances may still get requests until you repeat the command.')
+  job.terminal.ifUnfinished('Its instances may still get requests until you repeat the command.')
   for (let [page, stalls] = [first, 0]; ; page = await instancesOf(job)) {
     const before = removed.size
     const left = page.changes.filter(isLeft).map(({ subject }) => subject)
@@ -174,14 +181,16 @@ const removeSome = async (
   job: Job,
   ids: readonly string[],
 ): Promise<{ readonly ids: readonly string[]; readonly spread: ConfirmationJson }> => {
-  const { context, options, id, by } = job
+  const { terminal, connection, options, id, by } = job
   if (by === undefined) {
     const subjects = ids.flatMap((one) => parseEntityId(one) ?? [])
     return {
       ids,
-      spread: await decideAll(context, options, { kind: 'remove', subjects }, (named) => deedOn(job, named)),
+      spread: await decideAll(terminal, connection, options, { kind: 'remove', subjects }, (named) =>
+        deedOn(job, named),
+      ),
     }
   }
-  const answer = await context.change(deedOn(job, 'instances'), adminClient(context, by).unrouteInstances(id, by))
+  const answer = await terminal.change(deedOn(job, 'instances'), adminClient(connection, by).unrouteInstances(id, by))
   return { ids: answer.unrouted, spread: answer }
 }

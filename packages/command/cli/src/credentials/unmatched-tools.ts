@@ -8,13 +8,13 @@ import {
   type Selected,
   type Selection,
 } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 /** The most that a node returns at once. */
 const PAGE = 50
 
 export const warnOfUnmatched = async (
-  context: Context,
+  terminal: Terminal,
   client: RollcallClient,
   selection: Selection = [],
 ): Promise<void> => {
@@ -23,7 +23,7 @@ export const warnOfUnmatched = async (
       if (!(error instanceof RollcallError)) throw error
       return error.code === 'service_not_found' ? items : []
     })
-    for (const item of unmatched) context.warn(`${formatSelected(item)} matches no tool that runs now`)
+    for (const item of unmatched) terminal.warn(`${formatSelected(item)} matches no tool that runs now`)
   }
 }
 

@@ -7,8 +7,8 @@ import { copyOf, originalOf } from '../import/editors/editor.ts'
 import type { Draft, Reading } from '../import/found.ts'
 import { type Imported, imported } from '../import/import.ts'
 import type { KnownTools } from '../import/local-tools.ts'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { ServerIds } from './server-ids.ts'
 
 interface FollowedInit {
@@ -36,7 +36,7 @@ const stampOf = (path: string): string => {
 }
 
 export class FollowedImport {
-  readonly #context: Context
+  readonly #terminal: Terminal
   readonly #init: FollowedInit
   readonly #ids: ServerIds
   readonly #knownTools: KnownTools = new Map()
@@ -47,8 +47,8 @@ export class FollowedImport {
   #told: ReadonlySet<string> = new Set()
   #current: Imported | undefined
 
-  constructor(context: Context, init: FollowedInit) {
-    this.#context = context
+  constructor(terminal: Terminal, init: FollowedInit) {
+    this.#terminal = terminal
     this.#init = init
     this.#ids = new ServerIds(resolve(init.dataDir), init.isFresh)
   }
@@ -75,7 +75,7 @@ export class FollowedImport {
 
   /** The first import. @throws UsageError */
   async open(): Promise<void> {
-    for (const line of await this.read()) this.#context.printError(line)
+    for (const line of await this.read()) this.#terminal.printError(line)
     if (this.current.added.length > 0) return
     const { files } = this.#init
     const copy = files.map(copyOf).find((file) => !files.includes(file) && existsSync(file))
@@ -103,7 +103,7 @@ export class FollowedImport {
       knownOAuth: this.#knownOAuth,
       isRepeat: this.#current !== undefined,
     }
-    const result = await imported(this.#context, files, { start, dev }, { text: '', file: '' })
+    const result = await imported(this.#terminal, files, { start, dev }, { text: '', file: '' })
     for (const path of readings.flatMap(({ consulted }) => [...consulted]))
       if (!stamps.has(path)) stamps.set(path, stampOf(path))
     this.#current = result

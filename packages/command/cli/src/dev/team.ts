@@ -10,9 +10,10 @@ import { serviceRemove } from '../commands/service-remove.ts'
 import { teamCreate } from '../commands/team-create.ts'
 import { teamToken } from '../commands/team-token.ts'
 import { latestTokenIn } from '../credentials/token-text.ts'
-import { Context } from '../program/context.ts'
+import { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
 import { type Commands, makeProgram } from '../program/program.ts'
+import { Terminal } from '../program/terminal.ts'
 import { DEMO_HANDLE, OWNER_FILE } from './demo-service.ts'
 import { type Holder, TEAM, tokenFileOf } from './files.ts'
 
@@ -67,7 +68,10 @@ export class DevTeam {
       }
       const program = makeProgram(
         COMMANDS,
-        (options) => new Context(options, streams),
+        (options) => {
+          const terminal = new Terminal(options, streams)
+          return { terminal, connection: new Connection(options, terminal) }
+        },
         () => undefined,
       )
       try {

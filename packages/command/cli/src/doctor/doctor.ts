@@ -17,7 +17,7 @@ import {
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, entityTypeOf, withOpenUrls } from '@rollcall/protocol'
 import { healthIn } from '../output/health.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { allEntities } from '../remote/all-entries.ts'
 import type { ClusterStatus } from '../remote/cluster-health.ts'
 import { rulesOf } from '../remote/rules.ts'
@@ -51,7 +51,7 @@ export interface Target {
 }
 
 export class Doctor {
-  readonly #context: Context
+  readonly #connection: Connection
   readonly #target: Target
   #date: DateHeader | undefined
   #session: Session | undefined
@@ -62,8 +62,8 @@ export class Doctor {
   /** Set once a heartbeat of the doctor made the entity active. */
   #activated: SessionEntity | undefined
 
-  constructor(context: Context, target: Target) {
-    this.#context = context
+  constructor(connection: Connection, target: Target) {
+    this.#connection = connection
     this.#target = target
   }
 
@@ -91,7 +91,7 @@ export class Doctor {
       { name: 'key', requires: ['record'], run: async () => this.#key() },
       { name: 'cluster', requires: ['http'], run: () => this.#health() },
       { name: 'secrets', requires: [], run: () => this.#secrets() },
-      ...wayOfCalls(this.#context, this.#target.registry, () => this.#callable),
+      ...wayOfCalls(this.#connection, this.#target.registry, () => this.#callable),
     ]
   }
 
@@ -109,7 +109,7 @@ export class Doctor {
     return reply?.kind === 'ack'
   }
 
-  readonly #nowMs = (): number => this.#context.nowMs()
+  readonly #nowMs = (): number => Date.now()
 
   async #http(): Promise<Finding> {
     const { finding, date } = await checkHealth(this.#target.registry, this.#nowMs)
@@ -118,7 +118,7 @@ export class Doctor {
   }
 
   async #clock(): Promise<Finding> {
-    const client = this.#context.clientOf([this.#target.registry])
+    const client = this.#connection.clientOf([this.#target.registry])
     return this.#explained(await checkClock(client, this.#date), ['clock_differs'])
   }
 
@@ -181,11 +181,11 @@ export class Doctor {
     if (!entity?.callable && !entity?.relay_url) return undefined
     try {
       const name = entity.service_id ?? `${entity.developer_id}/${entity.name}`
-      const client = this.#context.clientOf([this.#target.registry])
+      const client = this.#connection.clientOf([this.#target.registry])
       const service = await client.service(String(name), { limit: 1 })
       if (entity.callable) this.#callable = service.service_id
       const rules = await rulesOf(client, service.service_id)
-      return checkCalls(service, entity, rules, await useSentence(this.#context, service))
+      return checkCalls(service, entity, rules, await useSentence(this.#connection, service))
     } catch (error) {
       if (error instanceof RollcallError) return unlessPrivate(error)
       throw error
@@ -195,7 +195,7 @@ export class Doctor {
   /** Looks at the service of the instance. Without an instance, it looks at the whole registry. */
   async #secrets(): Promise<Finding | undefined> {
     const entity = this.#entity
-    const client = this.#context.clientOf([this.#target.registry])
+    const client = this.#connection.clientOf([this.#target.registry])
     try {
       if (entity === undefined) return await checkPublishedKeys(allEntities(client))
       const { instances } = await client.service(String(entity.service_id ?? entity.name))
@@ -213,22 +213,22 @@ export class Doctor {
     const nodes = await this.#nodes()
     if (nodes instanceof RollcallError) return unlessPrivate(nodes)
     const others = nodes.filter(({ self }) => self !== true)
-    if (others.length === 0 && this.#context.hasTokenOrLogin)
+    if (others.length === 0 && this.#connection.hasTokenOrLogin)
       return skipped('the token goes only to registries that you name: pass --registry for each of two nodes')
-    return checkSecondNode(this.#known().entity_id as EntityId, others, (url) => this.#context.clientOf([url]))
+    return checkSecondNode(this.#known().entity_id as EntityId, others, (url) => this.#connection.clientOf([url]))
   }
 
   async #instances(): Promise<Finding> {
     const nodes = await this.#nodes()
     if (nodes instanceof RollcallError) return unlessPrivate(nodes)
-    return checkInstances(this.#known().entity_id as EntityId, nodes, (url) => this.#context.clientOf([url]))
+    return checkInstances(this.#known().entity_id as EntityId, nodes, (url) => this.#connection.clientOf([url]))
   }
 
   async #lastRejection(id: EntityId): Promise<Rejection | undefined> {
     const nodes = await this.#nodes()
     if (nodes instanceof RollcallError) return undefined
     return lastRejection(id, nodes, (url) =>
-      this.#context.clientOf([url], undefined, { timeoutMs: REJECTION_TIMEOUT_MS }),
+      this.#connection.clientOf([url], undefined, { timeoutMs: REJECTION_TIMEOUT_MS }),
     )
   }
 
@@ -252,7 +252,7 @@ export class Doctor {
   async #nodes(): Promise<readonly ClusterNode[] | RollcallError> {
     const cluster = await this.#cluster()
     if (cluster instanceof RollcallError) return cluster
-    const { token, registries } = this.#context
+    const { token, registries } = this.#connection
     return cluster.nodes
       .map((node) => (node.self === true ? { ...node, url: this.#target.registry } : node))
       .filter(({ url, state }) => url !== '' && state !== 'dead')
@@ -261,7 +261,7 @@ export class Doctor {
 
   async #cluster(): Promise<ClusterStatus | RollcallError> {
     try {
-      return await this.#context.clientOf([this.#target.registry]).cluster()
+      return await this.#connection.clientOf([this.#target.registry]).cluster()
     } catch (error) {
       if (error instanceof RollcallError) return error
       throw error
@@ -276,7 +276,7 @@ export class Doctor {
   async #fetched(id: EntityId): Promise<Entity | RollcallError> {
     try {
       const { registry, key } = this.#target
-      return await this.#context.clientOf([registry], key && nativeSigner(key.seed)).get(id)
+      return await this.#connection.clientOf([registry], key && nativeSigner(key.seed)).get(id)
     } catch (error) {
       if (error instanceof RollcallError) return error
       throw error

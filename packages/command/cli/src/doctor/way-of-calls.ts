@@ -2,7 +2,7 @@
 import type { DiagnosisJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import { STEP_NAMES, type StepName } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { EXIT } from '../program/failure.ts'
 import { type Check, type Finding, failed, notApplicable, passed } from './checks.ts'
 
@@ -16,7 +16,7 @@ const REMEDIES: Readonly<Record<StepName, string>> = {
 }
 
 export const wayOfCalls = (
-  context: Context,
+  connection: Connection,
   registry: string,
   serviceId: () => string | undefined,
 ): readonly Check[] => {
@@ -25,7 +25,7 @@ export const wayOfCalls = (
     const id = serviceId()
     if (id === undefined) return undefined
     try {
-      asked ??= context.clientOf([registry], undefined, { timeoutMs: TIMEOUT_MS }).diagnoseService(id)
+      asked ??= connection.clientOf([registry], undefined, { timeoutMs: TIMEOUT_MS }).diagnoseService(id)
       const { steps } = await asked
       const tried = steps.filter(({ step }) => step === name)
       const bad = tried.find(({ ok }) => !ok)

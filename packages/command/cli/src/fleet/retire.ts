@@ -1,16 +1,21 @@
 /** `rollcall deregister --watcher`. */
 import { hostname } from 'node:os'
 import { retire, savedNames, watcherName } from '@rollcall/watcher/command'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { watcherTokens } from './tokens.ts'
 
 /** @param given true for the watcher whose name is saved beside the key. */
-export const retireWatcher = async (context: Context, given: string | true): Promise<void> => {
-  const { seed } = await context.key()
-  const name = given === true ? await savedName(context) : watcherName(given, '--watcher')
-  const { registry, teams } = watcherTokens(context)
-  const ids = await context.change(
+export const retireWatcher = async (
+  terminal: Terminal,
+  connection: Connection,
+  given: string | true,
+): Promise<void> => {
+  const { seed } = await connection.keyFile.read()
+  const name = given === true ? await savedName(connection) : watcherName(given, '--watcher')
+  const { registry, teams } = watcherTokens(connection)
+  const ids = await terminal.change(
     `deregistered instances of the watcher ${name}`,
     retire(registry, { seed, name }, teams),
     (all) => all.length > 0,
@@ -19,15 +24,15 @@ export const retireWatcher = async (context: Context, given: string | true): Pro
     const message = `no instance has the watcher ${name} and this key; without its key, use \`rollcall remove --watcher\``
     throw new CommandError({ code: 'not_found', exit: EXIT.notFound, message })
   }
-  context.result({
+  terminal.result({
     json: { watcher: name, deregistered: ids },
     quiet: ids,
     human: [`deregistered ${ids.length} ${ids.length === 1 ? 'instance' : 'instances'} of the watcher ${name}`],
   })
 }
 
-const savedName = async (context: Context): Promise<string> => {
-  const [name = hostname(), ...others] = await savedNames(context.keyPath)
+const savedName = async (connection: Connection): Promise<string> => {
+  const [name = hostname(), ...others] = await savedNames(connection.keyFile.path)
   if (others.length === 0) return name
   throw new UsageError(`several watchers have this key; give --watcher one of ${[name, ...others].join(', ')}.`)
 }

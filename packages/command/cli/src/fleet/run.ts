@@ -15,10 +15,12 @@ import {
 } from '@rollcall/watcher/command'
 import { registrationToken } from '../credentials/admin-token.ts'
 import { watcherKey } from '../credentials/entity-key.ts'
-import type { Context } from '../program/context.ts'
+import type { Environment } from '../local/home.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
 import { words as commaWords } from '../program/options.ts'
 import { onStopSignal } from '../program/signals.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { FleetOptions } from './options.ts'
 import { secretPathsOf } from './secret-paths.ts'
 import { watcherTokens } from './tokens.ts'
@@ -48,43 +50,50 @@ const OWN_OPTIONS: readonly string[] = [
 
 const FIRST_ANSWER_MS = 10_000
 
-export const runFleet = async (context: Context, words: readonly string[], options: Options): Promise<number> => {
+export const runFleet = async (
+  terminal: Terminal,
+  connection: Connection,
+  words: readonly string[],
+  options: Options,
+): Promise<number> => {
   checkOptions(words, options)
-  const { environment } = context
+  const { environment } = terminal
   const name = options.watcher === undefined ? undefined : watcherName(options.watcher, '--watcher')
   const sources: Source[] = []
   if (options.file !== undefined)
-    sources.push(new FileSource(context.path(options.file, '--file'), followingParent(environment), options.start))
+    sources.push(new FileSource(terminal.path(options.file, '--file'), followingParent(environment), options.start))
   const engine = options.docker ? new DockerEngine(environment) : undefined
-  for (const detail of engine?.warnings ?? []) print(context, { kind: 'problem', detail })
+  for (const detail of engine?.warnings ?? []) print(terminal, { kind: 'problem', detail })
   const identity = engine && (await identityOf(engine, name))
   if (engine !== undefined) sources.push(dockerSource(engine, environment))
-  if (options.kubernetes !== undefined) sources.push(await cluster(options.kubernetes, context))
-  const { registry, teams } = watcherTokens(context)
+  if (options.kubernetes !== undefined) sources.push(await cluster(options.kubernetes, terminal))
+  const { registry, teams } = watcherTokens(connection)
   const developer =
-    options.developerKey === undefined ? undefined : nativeSigner((await context.key(options.developerKey)).seed)
-  const pair = await watcherKey(context)
+    options.developerKey === undefined
+      ? undefined
+      : nativeSigner((await connection.keyFile.read(options.developerKey)).seed)
+  const pair = await watcherKey(terminal, connection)
   if (environment.ROLLCALL_SERVICE?.trim())
-    print(context, { kind: 'problem', detail: 'ROLLCALL_SERVICE has no effect: it is the secret of a single service' })
+    print(terminal, { kind: 'problem', detail: 'ROLLCALL_SERVICE has no effect: it is the secret of a single service' })
   const watcher = await startFleet({
-    registry: { ...registry, ...registrationToken(context) },
+    registry: { ...registry, ...registrationToken(connection) },
     teams,
     places: options.team,
     callableIn: options.callableIn?.flatMap(commaWords),
     loginsIn: options.loginsIn?.flatMap(commaWords),
-    secretPaths: secretPathsOf(context, options),
-    loginsKey: options.loginsKey === undefined ? undefined : context.path(options.loginsKey, '--logins-key'),
+    secretPaths: secretPathsOf(terminal, connection, options),
+    loginsKey: options.loginsKey === undefined ? undefined : terminal.path(options.loginsKey, '--logins-key'),
     sources,
-    key: { path: context.keyPath, seed: pair.seed },
+    key: { path: connection.keyFile.path, seed: pair.seed },
     name,
     engine: identity,
     developer,
     refreshMs: options.refresh,
     timeoutMs: options.timeout,
-    onEvent: (event) => print(context, event),
-    onRecovered: (url) => context.note(`connected to ${url}`),
+    onEvent: (event) => print(terminal, event),
+    onRecovered: (url) => terminal.note(`connected to ${url}`),
     onCount: (own, source, count) =>
-      context.note(`the watcher ${own} watches ${count} instance${count === 1 ? '' : 's'} of ${source}`),
+      terminal.note(`the watcher ${own} watches ${count} instance${count === 1 ? '' : 's'} of ${source}`),
   })
   const release = onStopSignal(() => void watcher.stop())
   await watcher.ended.finally(release)
@@ -92,7 +101,7 @@ export const runFleet = async (context: Context, words: readonly string[], optio
 }
 
 /** `rollcall dev` sends the secrets of the servers that are added to its files later. */
-const followingParent = (environment: Context['environment']): Context['environment'] => {
+const followingParent = (environment: Environment): Environment => {
   if (!process.channel) return environment
   const current = { ...environment }
   process.on('message', (message) => Object.assign(current, Reflect.get(Object(message), 'variables')))
@@ -144,7 +153,7 @@ const identityOf = async (engine: DockerEngine, chosen: string | undefined): Pro
 }
 
 /** Fails early if the API server refuses: that is mostly a missing role. One that is down is waited for. */
-const cluster = async (namespace: string | true, { environment }: Context): Promise<Source> => {
+const cluster = async (namespace: string | true, { environment }: Terminal): Promise<Source> => {
   const api = new KubernetesApi(environment, namespace === true ? undefined : namespace)
   const signal = AbortSignal.timeout(FIRST_ANSWER_MS)
   const answers = await Promise.allSettled([
@@ -165,12 +174,12 @@ const cluster = async (namespace: string | true, { environment }: Context): Prom
   return kubernetesSource(api, environment)
 }
 
-const print = (context: Context, event: WatcherEvent): void => {
+const print = (terminal: Terminal, event: WatcherEvent): void => {
   const { kind, name, entity_id: id, detail } = event
-  if (context.json) context.jsonLine(event)
-  else if (kind === 'problem') context.printError(`rollcall: ${name === undefined ? '' : `${name}: `}${detail}`)
-  else if (context.quiet) return
-  else if (kind === 'up' || kind === 'down') context.line(`${name} is ${kind}${detail ? `: ${detail}` : ''}`)
-  else if (kind === 'call') context.line(`${event.call?.at} ${name}: ${detail}`)
-  else context.line(`${kind} ${name} as ${id}`)
+  if (terminal.json) terminal.jsonLine(event)
+  else if (kind === 'problem') terminal.printError(`rollcall: ${name === undefined ? '' : `${name}: `}${detail}`)
+  else if (terminal.quiet) return
+  else if (kind === 'up' || kind === 'down') terminal.line(`${name} is ${kind}${detail ? `: ${detail}` : ''}`)
+  else if (kind === 'call') terminal.line(`${event.call?.at} ${name}: ${detail}`)
+  else terminal.line(`${kind} ${name} as ${id}`)
 }

@@ -1,5 +1,6 @@
 import type { SecretPaths } from '@rollcall/watcher/command'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 interface Named {
   readonly file?: string
@@ -8,12 +9,16 @@ interface Named {
 }
 
 /** Returns the files with secrets that the command line and the environment of `rollcall run` name. */
-export const secretPathsOf = (context: Context, { file, developerKey, agentKey }: Named): SecretPaths => ({
-  "the token's file": context.tokenFile?.path,
-  "the watcher's key": context.keyPath,
-  'the key of the owner': developerKey && context.path(developerKey, '--developer-key'),
-  'the key of the agent': agentKey && context.path(agentKey, '--agent-key'),
+export const secretPathsOf = (
+  terminal: Terminal,
+  connection: Connection,
+  { file, developerKey, agentKey }: Named,
+): SecretPaths => ({
+  "the token's file": connection.given.file?.path,
+  "the watcher's key": connection.keyFile.path,
+  'the key of the owner': developerKey && terminal.path(developerKey, '--developer-key'),
+  'the key of the agent': agentKey && terminal.path(agentKey, '--agent-key'),
   // It may have keys, and whoever can write it can run programs.
-  "the watcher's file": file && context.path(file, '--file'),
-  'the login for Kubernetes': context.environment.KUBECONFIG,
+  "the watcher's file": file && terminal.path(file, '--file'),
+  'the login for Kubernetes': terminal.environment.KUBECONFIG,
 })

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { writeUserFile } from '@rollcall/identity/node'
 import type { JsonObject } from '@rollcall/protocol'
 import { parseFileService, readLargeText, ServiceError } from '@rollcall/watcher/file'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { callableMembers, hidesTools, joinTwins, pointsAtRollcall } from './callable.ts'
 import { type Draft, Reading } from './found.ts'
 import { type Entry, Listed } from './listed.ts'
@@ -55,23 +55,23 @@ const FIRST = { name: undefined, id: undefined, url: undefined, connect: undefin
 const TOLD = ['summary', 'version', 'tools']
 
 export const importToFile = async (
-  context: Context,
+  terminal: Terminal,
   files: readonly string[],
   options: ImportOptions,
 ): Promise<void> => {
-  const out = options.out === '-' ? undefined : context.path(options.out, '--out')
+  const out = options.out === '-' ? undefined : terminal.path(options.out, '--out')
   const before = out !== undefined && existsSync(out) ? readLargeText(out) : ''
-  const { text, added, completed, leftOut } = await imported(context, files, options, {
+  const { text, added, completed, leftOut } = await imported(terminal, files, options, {
     text: before,
     file: out === undefined ? '' : resolve(out),
   })
-  if (!context.json || out === undefined) report(context, leftOut)
+  if (!terminal.json || out === undefined) report(terminal, leftOut)
   if (out === undefined) {
-    for (const line of text.trimEnd().split('\n')) context.line(line)
+    for (const line of text.trimEnd().split('\n')) terminal.line(line)
     return
   }
   if (added.length + completed.length > 0) replace(out, text)
-  context.result({
+  terminal.result({
     json: { file: out, added, completed, left_out: leftOut },
     quiet: [...added, ...completed],
     human: [
@@ -82,20 +82,20 @@ export const importToFile = async (
   })
 }
 
-const report = (context: Context, leftOut: Imported['leftOut']): void => {
-  for (const { name, what } of leftOut) context.printError(`${name}: ${what}`)
+const report = (terminal: Terminal, leftOut: Imported['leftOut']): void => {
+  for (const { name, what } of leftOut) terminal.printError(`${name}: ${what}`)
 }
 
 /** @throws UsageError */
 export const imported = async (
-  context: Context,
+  terminal: Terminal,
   files: readonly string[],
   { start = false, dev }: Purpose,
   before: { readonly text: string; readonly file: string },
 ): Promise<Imported> => {
   const output = new Output(before.text, before.file)
-  const names = new VariableNames(before.text, context.environment)
-  const readings = files.map((file) => new Reading(resolve(context.path(file, 'FILE')), context.environment, names))
+  const names = new VariableNames(before.text, terminal.environment)
+  const readings = files.map((file) => new Reading(resolve(terminal.path(file, 'FILE')), terminal.environment, names))
   const isCallable = start && dev !== undefined
   for (const reading of readings) {
     reading.isCallable = isCallable
@@ -109,7 +109,7 @@ export const imported = async (
     // The watcher of `dev` gets the secrets, and would refuse its whole file for one that is no valid URL or header.
     draft.skipped ??= problemOf(output.before.withDefaults(entryOf(draft)), dev === undefined ? {} : draft.secrets)
   }
-  const listed = await Listed.of(output, context.environment)
+  const listed = await Listed.of(output, terminal.environment)
   const toolless = new Map<Draft, Entry>()
   const claimed = new Set<Entry>()
   if (isCallable) joinTwins(drafts)
@@ -126,11 +126,11 @@ export const imported = async (
       claimed.add(entry)
     } else draft.skipped = 'it is already in the file; remove its entry to import it again'
   }
-  if (isCallable) await readRestricted(context, drafts.filter(isKept).filter(hidesTools), dev.knownTools)
-  else await readLocalTools(context, drafts.filter(isKept), start || (dev?.isRepeat ? false : undefined))
+  if (isCallable) await readRestricted(terminal, drafts.filter(isKept).filter(hidesTools), dev.knownTools)
+  else await readLocalTools(terminal, drafts.filter(isKept), start || (dev?.isRepeat ? false : undefined))
   drafts.forEach(validate)
   const added = drafts.filter((draft) => isKept(draft) && !toolless.has(draft))
-  const withOAuth = isCallable ? await findOAuthServers(context, added, dev.knownOAuth) : undefined
+  const withOAuth = isCallable ? await findOAuthServers(terminal, added, dev.knownOAuth) : undefined
   const servers = added.map((draft) => {
     const further = isCallable ? callableMembers(draft, withOAuth?.get(draft)) : {}
     output.add({ ...entryOf(draft), ...further }, draft.identity === undefined ? undefined : draft)

@@ -13,7 +13,7 @@ import {
 } from '@rollcall/watcher/file'
 import pLimit from 'p-limit'
 import { terminalLine } from '../output/terminal.ts'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { Draft, Program } from './found.ts'
 
 const AT_ONCE = 4
@@ -23,7 +23,7 @@ const NAMES_CHARS_MAX = 100
 
 /** @param mayStart undefined asks the user, if there is a terminal. */
 export const readLocalTools = async (
-  context: Context,
+  terminal: Terminal,
   drafts: readonly Draft[],
   mayStart: boolean | undefined,
 ): Promise<void> => {
@@ -31,20 +31,20 @@ export const readLocalTools = async (
   for (const draft of drafts) {
     const { program } = draft
     if (program === undefined) continue
-    if (mayStart ?? (await isAllowed(context, draft.name, program))) allowed.push([draft, program])
+    if (mayStart ?? (await isAllowed(terminal, draft.name, program))) allowed.push([draft, program])
     else draft.notes.push(`left out its tools; --start runs ${basename(program.command[0] ?? '')} once to read them`)
   }
   const limit = pLimit(AT_ONCE)
-  await Promise.all(allowed.map(([draft, program]) => limit(() => readTools(context, draft, program))))
+  await Promise.all(allowed.map(([draft, program]) => limit(() => readTools(terminal, draft, program))))
 }
 
 /** Shows the whole command: nobody can allow what they do not see. */
-const isAllowed = async (context: Context, name: string, { command, environment }: Program): Promise<boolean> => {
-  if (!context.hasScreen || process.stdin.isTTY !== true) return false
-  using terminal = createInterface({ input: process.stdin, output: process.stderr })
+const isAllowed = async (terminal: Terminal, name: string, { command, environment }: Program): Promise<boolean> => {
+  if (!terminal.hasScreen || process.stdin.isTTY !== true) return false
+  using lines = createInterface({ input: process.stdin, output: process.stderr })
   const line = [...Object.keys(environment).map((variable) => `${variable}=…`), ...command].join(' ')
   return /^y(?:es)?$/i.test(
-    (await terminal.question(terminalLine(`${name}: run \`${line}\` once to read its tools? [y/N] `))).trim(),
+    (await lines.question(terminalLine(`${name}: run \`${line}\` once to read its tools? [y/N] `))).trim(),
   )
 }
 
@@ -52,7 +52,11 @@ const isAllowed = async (context: Context, name: string, { command, environment 
 export type KnownTools = Map<string, Detection>
 
 /** Reads the servers of which an editor hides some tools, because only the whole list tells which ones are left. */
-export const readRestricted = async (context: Context, drafts: readonly Draft[], known: KnownTools): Promise<void> => {
+export const readRestricted = async (
+  terminal: Terminal,
+  drafts: readonly Draft[],
+  known: KnownTools,
+): Promise<void> => {
   const limit = pLimit(AT_ONCE)
   const read = async (draft: Draft): Promise<void> => {
     const { program, members, secrets, name } = draft
@@ -61,8 +65,8 @@ export const readRestricted = async (context: Context, drafts: readonly Draft[],
     const detection =
       known.get(key) ??
       (await (program === undefined
-        ? detectRemote(entry, { ...context.environment, ...secrets })
-        : start(context, draft, program, true)))
+        ? detectRemote(entry, { ...terminal.environment, ...secrets })
+        : start(terminal, draft, program, true)))
     if (detection.tools !== undefined) known.set(key, detection)
     if (detection.outcome === 'needs_login' && members.headers === undefined)
       draft.skipped = 'it wants a login, such as OAuth, that only the editor has; leave it in the editor'
@@ -80,18 +84,18 @@ export const readRestricted = async (context: Context, drafts: readonly Draft[],
 }
 
 const start = (
-  { environment: own }: Context,
+  { environment: own }: Terminal,
   { name }: Draft,
   { command, environment, folder }: Program,
   isSilent = false,
 ): Promise<Detection> =>
   detectStdio(command, { env: own, ownEnv: environment, cwd: folder, timeoutMs: START_MS, name, isSilent })
 
-const readTools = async (context: Context, draft: Draft, program: Program): Promise<void> => {
-  context.note(`starting ${draft.name} …`)
-  const detection = await start(context, draft, program)
+const readTools = async (terminal: Terminal, draft: Draft, program: Program): Promise<void> => {
+  terminal.note(`starting ${draft.name} …`)
+  const detection = await start(terminal, draft, program)
   take(draft, detection)
-  const advice = adviceOnStart(detection, { env: context.environment, ownEnv: program.environment }, 'its env')
+  const advice = adviceOnStart(detection, { env: terminal.environment, ownEnv: program.environment }, 'its env')
   if (advice !== undefined) draft.notes.push(advice)
 }
 

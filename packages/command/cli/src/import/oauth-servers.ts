@@ -1,14 +1,14 @@
 /** Finds the servers of an editor at which it logs in by OAuth. Its file does not say so, and its tokens stay with it. */
 import { detectOAuth } from '@rollcall/watcher/file'
 import pLimit from 'p-limit'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type Draft, objectIn } from './found.ts'
 
 const AT_ONCE = 8
 
 /** Returns the `login` of each. @param known the URLs that earlier imports have found, so that a server which is down for a moment keeps its login. */
 export const findOAuthServers = async (
-  context: Context,
+  terminal: Terminal,
   drafts: readonly Draft[],
   known: Map<string, string>,
 ): Promise<ReadonlyMap<Draft, string>> => {
@@ -18,7 +18,7 @@ export const findOAuthServers = async (
     const { members, secrets, name } = draft
     const key = JSON.stringify([members.url, members.connect, Object.values(secrets)])
     const entry = JSON.parse(JSON.stringify({ ...members, name }))
-    const login = known.get(key) ?? (await detectOAuth(entry, { ...context.environment, ...secrets }))
+    const login = known.get(key) ?? (await detectOAuth(entry, { ...terminal.environment, ...secrets }))
     if (login === undefined) return
     known.set(key, login)
     found.set(draft, login)

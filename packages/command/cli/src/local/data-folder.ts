@@ -4,9 +4,9 @@ import { parseEnv } from 'node:util'
 import { decodeText, encodingError, readInputFile } from '@rollcall/identity/node'
 import type { Config, NodeOptions } from '@rollcall/node'
 import type { Command } from 'commander'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
 import { collect } from '../program/options.ts'
+import type { Surroundings } from '../program/terminal.ts'
 import type { Environment } from './home.ts'
 
 export type DataOptions = Pick<NodeOptions, 'config' | 'data' | 'set'>
@@ -21,19 +21,19 @@ export const withDataOptions = (command: Command): Command =>
     .option('--set <section.key=value>', 'override a setting; repeatable', collect)
 
 /** Loads the configuration of the node that the options name. @throws UsageError if it is invalid. */
-export const nodeConfig = async (context: Context, options: DataOptions): Promise<Config> => {
+export const nodeConfig = async (terminal: Surroundings, options: DataOptions): Promise<Config> => {
   const { loadConfig } = await import('@rollcall/node/config')
   // `cluster invite` has an option `--address` of its own.
   const { address: _, ...ofNode }: NodeOptions = options
-  const loaded = loadConfig(ofNode, await nodeEnvironment(options, context.environment))
+  const loaded = loadConfig(ofNode, await nodeEnvironment(options, terminal.environment))
   if (!loaded.ok) throw new UsageError(loaded.problems.join(' '))
-  for (const warning of loaded.warnings) context.warn(warning)
+  for (const warning of loaded.warnings) terminal.warn(warning)
   return loaded.config
 }
 
 /** @throws UsageError if the configuration is invalid. */
-export const dataFolder = async (context: Context, options: DataOptions): Promise<string> =>
-  (await nodeConfig(context, options)).node.dataDir
+export const dataFolder = async (terminal: Surroundings, options: DataOptions): Promise<string> =>
+  (await nodeConfig(terminal, options)).node.dataDir
 
 /** Returns the data directory of the node that the environment or the service names. Only a settings file takes time to read. */
 export const namedDataFolder = async (environment: Environment): Promise<string | undefined> => {

@@ -1,13 +1,13 @@
 /** What both ways to log in share. */
 import type { Clock } from '@rollcall/client'
 import { calculatePKCECodeChallenge, generateRandomCodeVerifier } from 'oauth4webapi'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { BrowserCommand } from './browser.ts'
 import type { Issuer } from './issuer.ts'
 import type { Provider } from './provider.ts'
 
 export interface Attempt extends Pick<Provider, 'parameters'> {
-  readonly context: Context
+  readonly terminal: Terminal
   readonly issuer: Issuer
   readonly browser: BrowserCommand | undefined
   readonly port?: number | undefined

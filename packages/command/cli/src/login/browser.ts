@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import type { Environment } from '../local/home.ts'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 export type BrowserCommand = readonly [program: string, ...args: string[]]
 
@@ -21,14 +21,14 @@ export const browserCommand = (environment: Environment): BrowserCommand | undef
 
 /** Does not wait: the program may be the browser itself, which must outlive this command and its Ctrl-C. */
 export const openPage = (
-  context: Context,
+  terminal: Terminal,
   [program, ...args]: BrowserCommand,
   url: string,
   otherwise = ', or pass --device',
 ): void => {
   const warn = (reason: string): void =>
-    context.warn(`cannot open a browser (${reason}); open the URL yourself${otherwise}`)
-  spawn(program, [...args, url], { env: context.environment, stdio: 'ignore', detached: true })
+    terminal.warn(`cannot open a browser (${reason}); open the URL yourself${otherwise}`)
+  spawn(program, [...args, url], { env: terminal.environment, stdio: 'ignore', detached: true })
     .on('error', (error) => warn(error.message))
     .on('exit', (code) => code && warn(`${program} exited with ${code}`))
     .unref()

@@ -12,7 +12,7 @@ const HEADERS = { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 
 
 /** @throws CommandError, or the reason of the signal. */
 export const codeFlow = async (attempt: Attempt): Promise<oauth.TokenEndpointResponse> => {
-  const { context, issuer, parameters, browser } = attempt
+  const { terminal, issuer, parameters, browser } = attempt
   const { server, client } = issuer
   const [state, nonce] = [oauth.generateRandomState(), oauth.generateRandomNonce()]
   const { verifier, challenge } = await challengeOf()
@@ -29,10 +29,10 @@ export const codeFlow = async (attempt: Attempt): Promise<oauth.TokenEndpointRes
     for (const [name, value] of Object.entries({ ...parameters, ...own, ...challenge }))
       url.searchParams.set(name, value)
     if (attempt.port === undefined)
-      context.printError(`If the issuer refuses the redirect URI ${redirect}, pass the port that it knows as --port.`)
-    context.printError('To log in, open this URL in a browser on this machine:')
-    context.printError(`  ${url.href}`)
-    if (browser !== undefined) openPage(context, browser, url.href)
+      terminal.printError(`If the issuer refuses the redirect URI ${redirect}, pass the port that it knows as --port.`)
+    terminal.printError('To log in, open this URL in a browser on this machine:')
+    terminal.printError(`  ${url.href}`)
+    if (browser !== undefined) openPage(terminal, browser, url.href)
     const answer = await answerAt(listener, state, attempt)
     return await issuer.ask(async (options) => {
       const code = oauth.validateAuthResponse(server, client, answer, state)

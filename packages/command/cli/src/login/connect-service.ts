@@ -1,8 +1,9 @@
 /** `rollcall login SERVICE` and `rollcall logout SERVICE`: the account or key with which the caller's calls of one service run. */
 import type { ConnectionJson } from '@rollcall/answers'
 import { errorSpec, type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { askKey, askLine } from './ask.ts'
 import { browserCommand, openPage } from './browser.ts'
 
@@ -12,17 +13,25 @@ const PASTES_MAX = 3
 /** The messages of these say what to do. The usual advice of their codes is about calls and fields, and would mislead. */
 const EXPLAINED: readonly string[] = ['agent_error', 'agent_offline', 'validation_failed', 'forbidden']
 
-const withClient = async (context: Context, work: (client: RollcallClient) => Promise<void>): Promise<undefined> => {
+const withClient = async (
+  connection: Connection,
+  work: (client: RollcallClient) => Promise<void>,
+): Promise<undefined> => {
   try {
-    await work(context.clientOf(context.registries.urls, undefined, { timeoutMs: STEP_MS }))
+    await work(connection.clientOf(connection.registries.urls, undefined, { timeoutMs: STEP_MS }))
   } catch (error) {
     if (!(error instanceof RollcallError) || !EXPLAINED.includes(error.code) || error.details?.scope) throw error
     throw new CommandError({ code: error.code, exit: errorSpec(error.code).exit, message: error.message, cause: error })
   }
 }
 
-export const connectService = (context: Context, service: string, also = false): Promise<undefined> =>
-  withClient(context, async (client) => {
+export const connectService = (
+  terminal: Terminal,
+  connection: Connection,
+  service: string,
+  also = false,
+): Promise<undefined> =>
+  withClient(connection, async (client) => {
     const { caller, connections } = await client.connections(service)
     const [first, kept] = [connections[0] as ConnectionJson, also ? { also } : {}]
     // For a shared login, the node already chooses a watcher that has none.
@@ -30,11 +39,11 @@ export const connectService = (context: Context, service: string, also = false):
     // The node knows why it is not possible, and nobody should type a key first.
     if (!shown.may_connect || shown.state === 'unknown')
       await client.addConnection({ service, instance: shown.instance })
-    for (const line of consentLines(shown, caller)) context.note(line)
+    for (const line of consentLines(shown, caller)) terminal.note(line)
     const done = await (shown.login === 'key'
-      ? withKey(context, client, shown, kept)
-      : withOAuth(context, client, shown, kept))
-    context.result({
+      ? withKey(terminal, client, shown, kept)
+      : withOAuth(terminal, client, shown, kept))
+    terminal.result({
       json: done,
       quiet: [done.service],
       human: [`connected ${done.service} for ${done.login === 'shared' ? 'all its callers' : caller}`],
@@ -64,34 +73,34 @@ const consentLines = ({ service, login, host, watcher, hint }: ConnectionJson, c
 }
 
 const withKey = async (
-  context: Context,
+  terminal: Terminal,
   client: RollcallClient,
   { service, instance }: ConnectionJson,
   kept: Kept,
 ): Promise<ConnectionJson> => {
   const key = await askKey()
   if (key === '') throw new UsageError('no key was entered; nothing was connected.')
-  return context.change(`connected ${service}`, client.addConnection({ service, instance, key, ...kept }))
+  return terminal.change(`connected ${service}`, client.addConnection({ service, instance, key, ...kept }))
 }
 
 /** The provider knows only the dashboard as a place to return to, and the browser does not have the token of this command. */
 const withOAuth = async (
-  context: Context,
+  terminal: Terminal,
   client: RollcallClient,
   { service, instance }: ConnectionJson,
   kept: Kept,
 ): Promise<ConnectionJson> => {
   const { authorization_url: url = '' } = await client.addConnection({ service, instance })
   // Also with --quiet and --json, because nobody can go on without it.
-  context.printError(`Log in at ${url}`)
-  const browser = browserCommand(context.environment)
-  if (browser !== undefined) openPage(context, browser, url, '')
+  terminal.printError(`Log in at ${url}`)
+  const browser = browserCommand(terminal.environment)
+  if (browser !== undefined) openPage(terminal, browser, url, '')
   for (let pastes = 1; ; pastes++) {
     const entered = await askLine('Then paste the address of the page at which you arrive: ', false)
     const answer = new URLSearchParams(/\?([^#]*)/.exec(entered)?.[1])
     const problem = problemOfPaste(answer, new URL(url).searchParams)
     if (problem === undefined)
-      return context.change(
+      return terminal.change(
         `connected ${service}`,
         client.finishConnection({
           ...Object.fromEntries(
@@ -102,7 +111,7 @@ const withOAuth = async (
       )
     if (entered === '' || pastes === PASTES_MAX || process.stdin.isTTY !== true)
       throw new UsageError(`${problem}; nothing was connected.`)
-    context.printError(problem)
+    terminal.printError(problem)
   }
 }
 
@@ -117,14 +126,18 @@ const problemOfPaste = (pasted: URLSearchParams, begun: URLSearchParams): string
     : 'that address is cut off, or belongs to another login than this one'
 }
 
-export const disconnectService = (context: Context, service: string): Promise<undefined> =>
-  withClient(context, async (client) => {
-    const done = await context.change(
+export const disconnectService = (terminal: Terminal, connection: Connection, service: string): Promise<undefined> =>
+  withClient(connection, async (client) => {
+    const done = await terminal.change(
       `disconnected ${service} at the watchers that answer`,
       client.endConnection(service),
     )
     const isDone = done.unreachable.length === 0
-    context.result({ json: done, quiet: [done.service], human: isDone ? [`${done.service} is not connected now`] : [] })
+    terminal.result({
+      json: done,
+      quiet: [done.service],
+      human: isDone ? [`${done.service} is not connected now`] : [],
+    })
     if (!isDone)
       throw new CommandError({
         code: 'agent_offline',

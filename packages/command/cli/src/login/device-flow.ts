@@ -30,9 +30,9 @@ export const requestDeviceCode = async ({ issuer, parameters }: Attempt): Promis
 
 /** @throws CommandError, or the reason of the signal. */
 export const deviceFlow = async (attempt: Attempt, code: DeviceCode): Promise<oauth.TokenEndpointResponse> => {
-  const { context, clock, signal } = attempt
-  context.printError(`To log in, open this URL on any device, and enter or confirm the code ${code.user_code}:`)
-  context.printError(`  ${code.verification_uri_complete ?? code.verification_uri}`)
+  const { terminal, clock, signal } = attempt
+  terminal.printError(`To log in, open this URL on any device, and enter or confirm the code ${code.user_code}:`)
+  terminal.printError(`  ${code.verification_uri_complete ?? code.verification_uri}`)
   const endMs = clock.monotonicMs() + code.expires_in * 1_000
   let seconds = code.interval ?? INTERVAL_SECONDS
   while (clock.monotonicMs() < endMs) {
@@ -41,7 +41,7 @@ export const deviceFlow = async (attempt: Attempt, code: DeviceCode): Promise<oa
       return await poll(attempt, code)
     } catch (error) {
       const isOutage = error instanceof CommandError && error.code === 'unreachable'
-      if (isOutage) context.warn(`${error.message}; trying again`)
+      if (isOutage) terminal.warn(`${error.message}; trying again`)
       if (isOutage || errorCodeOf(error) === 'slow_down') seconds += INTERVAL_SECONDS
       else if (errorCodeOf(error) !== 'authorization_pending') throw error
     }

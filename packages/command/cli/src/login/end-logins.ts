@@ -5,7 +5,8 @@ import { adminClient, adminToken } from '../credentials/admin-token.ts'
 import { requireNoInstances } from '../credentials/instances-left.ts'
 import type { RevokeOptions } from '../credentials/token-instances.ts'
 import { reportRestriction } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { findPeople, type Person } from './find-people.ts'
 
 const NEW_LOGIN = 'the person can still start a new login; to prevent that, disable their account at the issuer'
@@ -17,20 +18,25 @@ const NOBODY = {
 }
 
 /** @param subject `ISSUER#SUB` or `ISSUER#NAME` */
-export const endLogins = async (context: Context, subject: string, options: RevokeOptions): Promise<number> => {
-  const token = await adminToken(context, 'Ending logins')
+export const endLogins = async (
+  terminal: Terminal,
+  connection: Connection,
+  subject: string,
+  options: RevokeOptions,
+): Promise<number> => {
+  const token = await adminToken(connection, 'Ending logins')
   const end = (one: string): Promise<RuleOutcomeJson> =>
-    context.change(`ended any logins of ${one}`, adminClient(context, token).endLogins(one, token))
+    terminal.change(`ended any logins of ${one}`, adminClient(connection, token).endLogins(one, token))
   // It may be the subject of somebody who is in no log, and must not wait for the search.
   const literal = await end(subject)
-  const { people, doubts } = await context.progress('looking for the person', findPeople(context, subject, token))
+  const { people, doubts } = await terminal.progress('looking for the person', findPeople(connection, subject, token))
   const person = people.length === 1 ? people[0] : undefined
   const meant = person?.subject ?? subject
   const answer = meant === subject ? literal : await end(meant)
   const ended = [...new Set([subject, meant])]
-  if (context.quiet && person === undefined && options.strict === false) context.warn('no known login was ended')
-  for (const doubt of doubts) context.warn(doubt)
-  const code = reportRestriction(context, options, {
+  if (terminal.quiet && person === undefined && options.strict === false) terminal.warn('no known login was ended')
+  for (const doubt of doubts) terminal.warn(doubt)
+  const code = reportRestriction(terminal, options, {
     spread: answer,
     unmatched: person ? undefined : NOBODY,
     json: { subject, revoked: true, ...answer, matched: person !== undefined, ended, people, doubts },
@@ -38,7 +44,7 @@ export const endLogins = async (context: Context, subject: string, options: Revo
     human: person ? [`the existing logins of ${personText(person)} are refused`] : unmatchedLines(subject, people),
     notes: person ? [NEW_LOGIN] : [],
   })
-  if (!options.keepInstances) await requireNoInstances(context, meant, token)
+  if (!options.keepInstances) await requireNoInstances(connection, meant, token)
   return code
 }
 

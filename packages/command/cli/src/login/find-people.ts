@@ -1,7 +1,7 @@
 /** Nodes have no list of people. Only their logs show that somebody has a subject or a name. */
 import { RollcallError } from '@rollcall/client'
 import { foldText } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { readCallSummary, readCalls, readChanges } from '../remote/changes.ts'
 
 export interface Person {
@@ -20,19 +20,19 @@ export interface FoundPeople {
 const CHANGES_MAX = 1_000
 
 /** @param given `ISSUER#SUB` or `ISSUER#NAME` */
-export const findPeople = (context: Context, given: string, token: string): Promise<FoundPeople> =>
-  searchLogs(context, given, token).catch((error: unknown) => {
+export const findPeople = (connection: Connection, given: string, token: string): Promise<FoundPeople> =>
+  searchLogs(connection, given, token).catch((error: unknown) => {
     if (!(error instanceof RollcallError)) throw error
     return { people: [], doubts: [`could not read the logs: ${error.message}`] }
   })
 
-const searchLogs = async (context: Context, given: string, token: string): Promise<FoundPeople> => {
+const searchLogs = async (connection: Connection, given: string, token: string): Promise<FoundPeople> => {
   const issuer = given.slice(0, given.indexOf('#') + 1)
   const name = given.slice(issuer.length)
   const [bySubject, byName, audit] = await Promise.all([
-    readCalls(context, { caller: given, limit: '1' }, token),
-    readCallSummary(context, { caller: name }, token),
-    readChanges(context, { limit: `${CHANGES_MAX}` }, token),
+    readCalls(connection, { caller: given, limit: '1' }, token),
+    readCallSummary(connection, { caller: name }, token),
+    readChanges(connection, { limit: `${CHANGES_MAX}` }, token),
   ])
   const actors = [...byName.callers, ...[...bySubject.calls, ...audit.changes].flatMap(({ actor }) => actor ?? [])]
   // A subject comes before a name, which people can often choose themselves.

@@ -2,8 +2,9 @@
 import { RollcallClient, systemClock } from '@rollcall/client'
 import { isEntra, isJsonObject, isOkta, type JsonObject, lastingLogin } from '@rollcall/protocol'
 import { getValidatedIdTokenClaims, type TokenEndpointResponse } from 'oauth4webapi'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { Attempt } from './attempt.ts'
 import { browserCommand } from './browser.ts'
 import { codeFlow } from './code-flow.ts'
@@ -24,12 +25,13 @@ const OPAQUE = '. If only the issuer can verify its access tokens, the operator 
 
 /** Returns the saved login, and the `caller` of `GET /v1/login` for it. */
 export const logIn = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: LoginOptions,
   signal: AbortSignal,
 ): Promise<{ readonly login: SavedLogin; readonly caller: JsonObject }> => {
-  const { urls } = context.registries
-  const nodes = context.optionsWithoutToken(urls)
+  const { urls } = connection.registries
+  const nodes = connection.optionsWithoutToken(urls)
   const provider = await providerOf(new RollcallClient(nodes), options.clientId?.trim(), signal)
   const client = { ...provider.client, clientSecret: options.clientSecret?.trim() || undefined }
   const issuer = await Issuer.discover(client, signal)
@@ -37,9 +39,9 @@ export const logIn = async (
   const parameters = Object.fromEntries(
     Object.entries({ ...lastingLogin(page, scope), ...chosen }).filter(([, value]) => value !== ''),
   )
-  const browser = browserCommand(context.environment)
+  const browser = browserCommand(terminal.environment)
   const answer = await authorize(
-    { context, issuer, parameters, browser, port: options.port ?? provider.port, clock: systemClock, signal },
+    { terminal, issuer, parameters, browser, port: options.port ?? provider.port, clock: systemClock, signal },
     options,
   )
   const tokens = issuer.tokensIn(answer)
@@ -62,7 +64,7 @@ export const logIn = async (
     ...((isEntra(page) || isOkta(page)) && { scope: parameters.scope }),
     ...tokens,
   }
-  await save(context, login)
+  await save(terminal, login)
   return { login, caller }
 }
 
@@ -71,17 +73,17 @@ const authorize = async (attempt: Attempt, { device, port }: LoginOptions): Prom
   const code = await requestDeviceCode(attempt).catch((error: unknown) => {
     // An issuer may offer device codes, but not to this client.
     if (device || !(error instanceof CommandError && error.code === 'login_failed')) throw error
-    attempt.context.note(`found no browser to open, and got no device code: ${error.message}`)
+    attempt.terminal.note(`found no browser to open, and got no device code: ${error.message}`)
   })
   return code === undefined ? codeFlow(attempt) : deviceFlow(attempt, code)
 }
 
 /** An earlier login is not revoked, because at Keycloak it can share its session with the new one. */
-const save = (context: Context, login: SavedLogin): Promise<void> => {
-  const path = loginFileOf(context.environment)
+const save = (terminal: Terminal, login: SavedLogin): Promise<void> => {
+  const path = loginFileOf(terminal.environment)
   return withLock(path, () => {
     const before = readLogins(path)
-    if (!before.ok) context.warn(`${before.message}; replacing it`)
+    if (!before.ok) terminal.warn(`${before.message}; replacing it`)
     const others = (before.ok ? before.value : [])
       .map((one) => ({ ...one, registries: one.registries.filter((url) => !login.registries.includes(url)) }))
       .filter(({ registries }) => registries.length > 0)

@@ -1,7 +1,7 @@
 /** Gives a command the token of a saved login. Each use reads the file again, because other commands renew it too. */
 import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
 import { LocalError } from '../program/failure.ts'
+import type { Surroundings } from '../program/terminal.ts'
 import { isForAll, isForAny, loginFileOf, readLogins, type SavedLogin } from './login-file.ts'
 
 /** Time after a failed renewal in which requests do not wait for another one. */
@@ -11,7 +11,7 @@ const LOG_IN = 'run `rollcall login`'
 const unusable = (cause: string, remedy = LOG_IN): Failure => fail('unauthenticated', `${cause}; ${remedy}`, { cause })
 
 export class Login {
-  readonly #context: Context
+  readonly #terminal: Surroundings
   readonly #path: string
   /** The registries at the start of the command. `rollcall context use` must not change the login of one that runs. */
   readonly #urls: readonly string[]
@@ -23,23 +23,23 @@ export class Login {
   #refusedAtMs = Number.NEGATIVE_INFINITY
 
   /** Returns undefined if the user has not logged in at any of the registries in use. */
-  static of(context: Context): Login | undefined {
+  static of(terminal: Surroundings, urls: readonly string[]): Login | undefined {
     let path: string
     try {
-      path = loginFileOf(context.environment)
+      path = loginFileOf(terminal.environment)
     } catch {
       // The user of a service may have no home directory.
       return undefined
     }
     const logins = readLogins(path)
-    if (logins.ok && !logins.value.some((one) => isForAny(one, context.registries.urls))) return undefined
-    return new Login(context, path)
+    if (logins.ok && !logins.value.some((one) => isForAny(one, urls))) return undefined
+    return new Login(terminal, urls, path)
   }
 
-  private constructor(context: Context, path: string) {
-    this.#context = context
+  private constructor(terminal: Surroundings, urls: readonly string[], path: string) {
+    this.#terminal = terminal
     this.#path = path
-    this.#urls = context.registries.urls
+    this.#urls = urls
   }
 
   /** A sentence for the error of a node that asks for a valid token. Undefined until a request has needed the login. */
@@ -68,7 +68,7 @@ export class Login {
     const login = await this.#current()
     this.#problem = login.ok ? undefined : String(login.details?.cause)
     if (login.ok) return isForAll(login.value, registries) ? this.#send(login.value) : undefined
-    this.#context.warn(`continuing without a token: ${login.message}`)
+    this.#terminal.warn(`continuing without a token: ${login.message}`)
     this.#remedy = `No token was sent: ${login.message}.`
     return undefined
   }
@@ -82,7 +82,7 @@ export class Login {
 
   /** A token can end before its time, as when the issuer changes its keys. A node that refuses every token must not cause a flood. */
   async renewRefused(token: string): Promise<void> {
-    const [login, nowMs] = [this.saved(), this.#context.nowMs()]
+    const [login, nowMs] = [this.saved(), Date.now()]
     if (!login.ok || login.value.token !== token || login.value.refreshToken === undefined) return
     if (nowMs - this.#refusedAtMs < RETRY_MS) return this.#renewal
     this.#refusedAtMs = nowMs
@@ -100,7 +100,7 @@ export class Login {
       await this.#renewOnce(login.value)
       login = this.saved()
     }
-    if (!login.ok || this.#context.nowMs() < login.value.expiresAtMs) return login
+    if (!login.ok || Date.now() < login.value.expiresAtMs) return login
     const { issuer, token, refreshToken } = login.value
     const reason = this.#failed?.token === token ? ` (${this.#failed.reason})` : ''
     return refreshToken === undefined
@@ -109,7 +109,7 @@ export class Login {
   }
 
   #isDue({ token, refreshToken, renewAtMs }: SavedLogin): boolean {
-    const nowMs = this.#context.nowMs()
+    const nowMs = Date.now()
     const hasJustFailed = this.#failed?.token === token && nowMs - this.#failed.atMs < RETRY_MS
     return refreshToken !== undefined && nowMs >= renewAtMs && !hasJustFailed
   }
@@ -129,7 +129,7 @@ export class Login {
     } catch (error) {
       this.#failed = {
         token: login.token,
-        atMs: this.#context.nowMs(),
+        atMs: Date.now(),
         reason: error instanceof Error ? error.message : String(error),
       }
     }

@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path'
 import { CLUSTER_KEY_FILE } from '@rollcall/data'
 import { writeUserFile } from '@rollcall/identity/node'
 import { equalBytes } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { invitationOf } from './admit.ts'
 import { ADMIN_TOKEN_FILE, MACHINES_FILE, type Machine, readMachines, saveMachines } from './machines-file.ts'
 import { leaveContext } from './own-context.ts'
@@ -35,11 +35,11 @@ export const replaceKey = async (folder: string, text: string, retired: Uint8Arr
 }
 
 /** Call it once the cluster has removed the node. */
-export const dropMachine = async (context: Context, path: string, gone: Machine): Promise<void> => {
+export const dropMachine = async (terminal: Terminal, path: string, gone: Machine): Promise<void> => {
   const folder = resolve(path)
   const before = readMachines(folder)
   if (before === undefined) return
   saveMachines(folder, { ...before, machines: before.machines.filter(({ nodeId }) => nodeId !== gone.nodeId) })
   await rm(join(folder, gone.name), { recursive: true, force: true })
-  leaveContext(context, folder, gone)
+  leaveContext(terminal, folder, gone)
 }

@@ -1,7 +1,8 @@
 /** Tells the operator what `cluster init` has written, and the lines that bring it to the machines. */
 import { join } from 'node:path'
 import { shellQuote } from '../output/shell-quote.ts'
-import type { Context, Views } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Views } from '../program/terminal.ts'
 import { endOf } from './certificates.ts'
 import { ADMIN_TOKEN_FILE, CA_FILE, type Machine, MESH_PORT, shortPath, urlOf } from './machines-file.ts'
 import { UPDATE_FILE } from './templates.ts'
@@ -35,14 +36,14 @@ const isAt =
   (other: Machine): boolean =>
     other.host === host
 
-export const folderViews = (context: Context, path: string, written: WrittenFolder): Views => {
+export const folderViews = (connection: Connection, path: string, written: WrittenFolder): Views => {
   const { machines, invited, isNew, tls, image, backupAt } = written
   const folder = shellQuote(shortPath(path))
   const untilOf = ({ name }: Machine): string | undefined => {
     const credentials = tls.credentials.get(name)
     return credentials && endOf(credentials).toISOString().slice(0, 10)
   }
-  const { source } = context.with({}).registries
+  const { source } = connection.with({}).registries
   const ports = [...new Set(machines.map(({ port }) => port)), ...(tls.credentials.size === 0 ? [80] : [])]
   return {
     json: {

@@ -1,12 +1,12 @@
 /** The context that belongs to the folder of a cluster. */
 import { basename } from 'node:path'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { readContexts, type SavedCluster, savedName, writeContexts } from '../remote/named-contexts.ts'
 import { type Machine, urlOf } from './machines-file.ts'
 
 /** The context has the name of the folder. @throws UsageError if another cluster has that name. */
-export const contextNameFor = ({ environment }: Context, folder: string, machines: readonly Machine[]): string => {
+export const contextNameFor = ({ environment }: Terminal, folder: string, machines: readonly Machine[]): string => {
   const contexts = readContexts(environment)
   const [own] = contexts.clusters.entries().find(([, one]) => one.folder === folder) ?? []
   const name = own ?? savedName(contexts, basename(folder))
@@ -17,13 +17,13 @@ export const contextNameFor = ({ environment }: Context, folder: string, machine
   )
 }
 
-export const saveContext = ({ environment }: Context, name: string, cluster: SavedCluster): void =>
+export const saveContext = ({ environment }: Terminal, name: string, cluster: SavedCluster): void =>
   writeContexts(environment, {
     current: name,
     clusters: new Map([...readContexts(environment).clusters, [name, cluster]]),
   })
 
-export const leaveContext = ({ environment }: Context, folder: string, gone: Machine): void => {
+export const leaveContext = ({ environment }: Terminal, folder: string, gone: Machine): void => {
   const { current, clusters } = readContexts(environment)
   const without = (one: SavedCluster): SavedCluster =>
     one.folder === folder && one.urls.length > 1 ? { ...one, urls: one.urls.filter((url) => url !== urlOf(gone)) } : one

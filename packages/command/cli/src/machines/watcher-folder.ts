@@ -3,8 +3,9 @@ import { existsSync, readdirSync } from 'node:fs'
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { writeSecretFile } from '@rollcall/identity/node'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { ownImage, writeImage } from './image.ts'
 import { CA_FILE } from './machines-file.ts'
 import { SERVICES_YAML, watcherCompose } from './templates.ts'
@@ -14,14 +15,15 @@ import { SERVICES_YAML, watcherCompose } from './templates.ts'
  * @throws UsageError if the folder is in use.
  */
 export const prepareWatcherFolder = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   folder: string,
   team: string,
 ): Promise<(token: string) => Promise<void>> => {
   if (existsSync(folder) && readdirSync(folder).length > 0)
     throw new UsageError(`${folder} is not empty; pass a new folder as --compose.`)
-  const image = await context.progress('packing the program', ownImage())
-  const ca = context.savedCluster?.ca
+  const image = await terminal.progress('packing the program', ownImage())
+  const ca = connection.savedCluster?.ca
   return async (token) => {
     const config = join(folder, 'config')
     await mkdir(folder, { recursive: true, mode: 0o700 })
@@ -36,7 +38,7 @@ export const prepareWatcherFolder = async (
     await writeImage(folder, image)
     await writeFile(
       join(folder, 'docker-compose.yml'),
-      watcherCompose(team, image, context.registries.urls, ca !== undefined),
+      watcherCompose(team, image, connection.registries.urls, ca !== undefined),
     )
   }
 }

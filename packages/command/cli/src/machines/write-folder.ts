@@ -25,8 +25,8 @@ import { equalBytes, type HostPort, type NodeId, nodeIdOf, parseNodeId } from '@
 import { withBackups } from '../local/backup-failure.ts'
 import { isAffirmed } from '../output/confirm.ts'
 import { shellQuote } from '../output/shell-quote.ts'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type Admitted, admit } from './admit.ts'
 import { pemOfKey } from './certificates.ts'
 import { type Image, ownImage, writeImage } from './image.ts'
@@ -79,17 +79,17 @@ const SETTINGS_FILE = 'node.toml'
 const OWNER_ONLY = { recursive: true, mode: 0o700 }
 
 /** @throws UsageError before it has changed anything. */
-export const writeFolder = async (context: Context, path: string, choices: FolderChoices): Promise<WrittenFolder> => {
+export const writeFolder = async (terminal: Terminal, path: string, choices: FolderChoices): Promise<WrittenFolder> => {
   try {
-    return await write(context, resolve(path), choices)
+    return await write(terminal, resolve(path), choices)
   } catch (error) {
     throw error instanceof ClusterKeyError ? new UsageError(error.message) : error
   }
 }
 
-const write = async (context: Context, folder: string, choices: FolderChoices): Promise<WrittenFolder> => {
+const write = async (terminal: Terminal, folder: string, choices: FolderChoices): Promise<WrittenFolder> => {
   const { named = [], restore } = choices
-  const nowMs = context.nowMs()
+  const nowMs = Date.now()
   const keyPath = join(folder, CLUSTER_KEY_FILE)
   const before = readMachines(folder)
   const saved = await readClusterKey(keyPath)
@@ -102,7 +102,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   const keys = [key?.publicKey ?? [], handover?.handover.first.rekey.retiredKeys ?? []].flat()
   const backup = restore === undefined ? undefined : await readBackup(restore, keys, keyPath)
   const earlier = before?.machines ?? []
-  if (restore !== undefined && before !== undefined) await requireLoss(context, earlier, choices)
+  if (restore !== undefined && before !== undefined) await requireLoss(terminal, earlier, choices)
   const admitted = admit({
     present: earlier,
     named,
@@ -117,8 +117,8 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   const tls = await planTls(folder, machines, choice, nowMs)
   const imageName = choices.image === undefined ? before?.image : choices.image || undefined
   const image =
-    imageName === undefined ? await context.progress('packing the program', ownImage()) : { name: imageName }
-  const name = contextNameFor(context, folder, machines)
+    imageName === undefined ? await terminal.progress('packing the program', ownImage()) : { name: imageName }
+  const name = contextNameFor(terminal, folder, machines)
 
   await mkdir(folder, OWNER_ONLY)
   // No machine gets anything before `saveMachines`, so a run that fails until then can be repeated.
@@ -129,7 +129,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
   if (tls.ca !== undefined) writeUserFile(join(folder, CA_FILE), tls.ca)
   // A later run cannot tell that any more.
   if (tls.isCaChanged && !isNew)
-    context.changed(`added a CA to ${CA_FILE}, which people and watchers need before the machines`)
+    terminal.changed(`added a CA to ${CA_FILE}, which people and watchers need before the machines`)
   if (adminToken !== undefined) replace(join(folder, ADMIN_TOKEN_FILE), `${adminToken}\n`)
   const [first] = machines
   if (restore !== undefined && first !== undefined) {
@@ -151,10 +151,10 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
     if (isNew) await rm(keyPath)
     throw error
   }
-  context.changed(`saved ${join(folder, MACHINES_FILE)}`)
+  terminal.changed(`saved ${join(folder, MACHINES_FILE)}`)
   // Without the files in --tls, the machines that were not written would keep their earlier certificates.
   const again = [folder, ...(choices.tls ?? []).flatMap((value) => ['--tls', value])].map(shellQuote).join(' ')
-  context.ifUnfinished(`Run \`rollcall cluster init ${again}\` to write the rest, before you copy anything.`)
+  terminal.ifUnfinished(`Run \`rollcall cluster init ${again}\` to write the rest, before you copy anything.`)
 
   for (const gone of earlier.filter((one) => !machines.some(({ name }) => name === one.name)))
     await rm(join(folder, gone.name), { recursive: true, force: true })
@@ -166,7 +166,7 @@ const write = async (context: Context, folder: string, choices: FolderChoices): 
       handover: key && (handover?.bytes ?? null),
       restores: machine.nodeId === restores,
     })
-  saveContext(context, name, { urls: machines.map(urlOf), ca: tls.ca, folder })
+  saveContext(terminal, name, { urls: machines.map(urlOf), ca: tls.ca, folder })
   return { ...admitted, context: name, isNew, earlier, tls, image, backupAt: backup?.madeAt }
 }
 
@@ -216,9 +216,9 @@ const readBackup = (
   })
 
 /** At the next update, machines that still run would go back to the backup, with its tokens that were revoked since. */
-const requireLoss = async (context: Context, machines: readonly Machine[], { yes }: FolderChoices): Promise<void> => {
+const requireLoss = async (terminal: Terminal, machines: readonly Machine[], { yes }: FolderChoices): Promise<void> => {
   const deed = `a restore replaces the nodes ${machines.map(({ name }) => name).join(', ')} and all that they have stored since the backup`
-  if (yes || (await isAffirmed(context, `${deed}. Are they all lost?`))) return
+  if (yes || (await isAffirmed(terminal, `${deed}. Are they all lost?`))) return
   throw new UsageError(`nothing was changed, because ${deed}. If they are all lost, pass --yes.`)
 }
 

@@ -1,7 +1,7 @@
 /** Standard output that knows whether all of it was written. */
 import { fstatSync, writeSync } from 'node:fs'
 import type { Writable } from 'node:stream'
-import type { Stream } from '../program/context.ts'
+import type { Stream } from '../program/terminal.ts'
 
 type Target = Writable & { readonly fd: number; readonly isTTY?: boolean; readonly rows?: number }
 

@@ -1,5 +1,5 @@
 /** Progress line on a terminal. It disappears when the work is done. */
-import type { Stream } from '../program/context.ts'
+import type { Stream } from '../program/terminal.ts'
 import { terminalLine } from './terminal.ts'
 
 /** Delay before the line appears. */

@@ -1,8 +1,8 @@
 /** Reports a change of who has access. It is done only if it has matched something, and a majority of the full nodes has it. */
 import type { ConfirmationJson } from '@rollcall/answers'
 import type { Command } from 'commander'
-import type { Context, Views } from '../program/context.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal, Views } from '../program/terminal.ts'
 
 export interface StrictOptions {
   /** False with --no-strict. */
@@ -42,9 +42,9 @@ export const riskOfLoss = (spread: ConfirmationJson): readonly string[] => {
   ]
 }
 
-export const warnOfUnconfirmed = (context: Context, { unconfirmed = [] }: ConfirmationJson): void => {
+export const warnOfUnconfirmed = (terminal: Terminal, { unconfirmed = [] }: ConfirmationJson): void => {
   if (unconfirmed.length > 0)
-    context.warn(`${unconfirmed.join(', ')} did not confirm the change, and may act without it until reconnected`)
+    terminal.warn(`${unconfirmed.join(', ')} did not confirm the change, and may act without it until reconnected`)
 }
 
 const AT_THE_OTHERS = 'To have it there sooner, send the command to one of them with --registry.'
@@ -54,16 +54,16 @@ const AT_THE_OTHERS = 'To have it there sooner, send the command to one of them 
  * @throws CommandError unless it is done, or the user has passed --no-strict.
  */
 export const requireDone = (
-  context: Context,
+  terminal: Terminal,
   { strict = true }: StrictOptions,
   { spread, unmatched }: Pick<Restriction, 'spread' | 'unmatched'>,
   atTheOthers: string = AT_THE_OTHERS,
 ): void => {
-  if (!strict) return warnOfUnconfirmed(context, spread)
+  if (!strict) return warnOfUnconfirmed(terminal, spread)
   if (unmatched !== undefined && !unmatched.isUnsure)
     throw new CommandError({ code: 'not_found', exit: EXIT.notFound, ...unmatched })
   if (hasMajority(spread)) {
-    if (unmatched === undefined) return warnOfUnconfirmed(context, spread)
+    if (unmatched === undefined) return warnOfUnconfirmed(terminal, spread)
     throw new CommandError({ code: 'unconfirmed', exit: EXIT.unreachable, ...unmatched })
   }
   const { stored, full_nodes: all, unconfirmed = [] } = spread
@@ -83,12 +83,12 @@ export const spreadJson = ({ unconfirmed, stored, full_nodes }: ConfirmationJson
 
 /** Returns the exit code of a success. @throws CommandError like `requireDone`. */
 export const reportRestriction = (
-  context: Context,
+  terminal: Terminal,
   options: StrictOptions,
   { spread, unmatched, json, quiet, human, notes = [] }: Restriction,
 ): number => {
-  context.result({ json: { ...spreadJson(spread), ...json }, quiet, human: [...riskOfLoss(spread), ...human] })
-  requireDone(context, options, { spread, unmatched })
-  for (const note of notes) context.note(note)
+  terminal.result({ json: { ...spreadJson(spread), ...json }, quiet, human: [...riskOfLoss(spread), ...human] })
+  requireDone(terminal, options, { spread, unmatched })
+  for (const note of notes) terminal.note(note)
   return EXIT.ok
 }

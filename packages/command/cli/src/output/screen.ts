@@ -1,5 +1,5 @@
 /** Replaces the contents of a terminal, for results that change. */
-import type { Stream } from '../program/context.ts'
+import type { Stream } from '../program/terminal.ts'
 import { terminalLine } from './terminal.ts'
 
 const HOME = '\u001b[H'

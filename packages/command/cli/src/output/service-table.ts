@@ -2,7 +2,7 @@
 import type { Service, ServicePage } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
 import { blockOf } from '@rollcall/utils/service-use'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { callsInWords, countsInWords, painted, stateOfService } from './health.ts'
 import { fullNameOf } from './service.ts'
 import { table } from './table.ts'
@@ -19,14 +19,14 @@ const whyOf = (service: Service, nowMs: number): string => {
   return parts.filter(Boolean).join(', ')
 }
 
-export const serviceTable = (context: Context, services: readonly Service[]): readonly string[] => {
-  const nowMs = context.nowMs()
+export const serviceTable = (terminal: Terminal, services: readonly Service[]): readonly string[] => {
+  const nowMs = Date.now()
   const whys = services.map((service) => whyOf(service, nowMs))
   return table(
     ['NAME', 'STATE', 'INSTANCES', 'UPTIME', 'TOOLS', 'URL', ...(whys.some(Boolean) ? ['WHY'] : [])],
     services.map((service, at) => [
       fullNameOf(service),
-      painted(context.style, stateOfService(service)) + callsInWords(context.style, service),
+      painted(terminal.style, stateOfService(service)) + callsInWords(terminal.style, service),
       countsInWords(service),
       typeof service.uptime_percent === 'number' ? `${service.uptime_percent} %` : '',
       service.tools_count ? String(service.tools_count) : '',

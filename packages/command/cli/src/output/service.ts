@@ -2,7 +2,8 @@
 import type { NewSecret, Service } from '@rollcall/client'
 import { isServerName, parseFqan } from '@rollcall/protocol'
 import { InvalidArgumentError, Option } from 'commander'
-import type { Context, Views } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Views } from '../program/terminal.ts'
 import { shellQuote, withVariables } from './shell-quote.ts'
 
 export const SERVICE_ARGUMENT = 'NAME, TEAM/NAME or id of the service'
@@ -38,9 +39,9 @@ export const rivalLine = (service: Service): string | undefined => {
 }
 
 /** Shows a new secret once, with the command that uses it. */
-export const secretViews = (context: Context, { secret, service }: NewSecret, headline: string): Views => {
-  const { urls, source } = context.registries
-  const team = context.team?.id === service.developer_id ? context.team.name : undefined
+export const secretViews = (connection: Connection, { secret, service }: NewSecret, headline: string): Views => {
+  const { urls, source } = connection.registries
+  const team = connection.team?.id === service.developer_id ? connection.team.name : undefined
   const variables = {
     ROLLCALL_SERVICE: 'SECRET',
     ...(team && { ROLLCALL_TOKEN: 'TOKEN' }),

@@ -6,8 +6,9 @@ import { clusterKey } from '../credentials/cluster-key.ts'
 import { type ConfirmOptions, canAsk, confirm } from '../output/confirm.ts'
 import { counted } from '../output/counted.ts'
 import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { type Application, prepare, spreadSoFar } from './carry-out.ts'
 import { planFor } from './compare.ts'
 import { readCluster, silentFullNodes } from './present.ts'
@@ -19,12 +20,20 @@ const SIGNS = { add: '+', remove: '-', extra: '?', keep: '=' } as const
 const WARNINGS_MAX = 20
 
 /** Returns the exit code. */
-export const applyPolicy = async (context: Context, path: string, options: ApplyOptions): Promise<number> => {
-  const file = await readPolicyFile(context, path)
-  const cluster = await context.progress('reading the cluster', readCluster(context, options, options.check !== true))
-  const plan = await context.progress('comparing', planFor(file, cluster, options.prune === true))
+export const applyPolicy = async (
+  terminal: Terminal,
+  connection: Connection,
+  path: string,
+  options: ApplyOptions,
+): Promise<number> => {
+  const file = await readPolicyFile(terminal, path)
+  const cluster = await terminal.progress(
+    'reading the cluster',
+    readCluster(terminal, connection, options, options.check !== true),
+  )
+  const plan = await terminal.progress('comparing', planFor(file, cluster, options.prune === true))
   const { differences, warnings } = plan
-  show(context, differences, warnings)
+  show(terminal, differences, warnings)
   const drift = differences.filter(({ change }) => change !== 'keep')
   const changes = drift.filter(({ change }) => change !== 'extra')
   const json = {
@@ -43,7 +52,7 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
       cluster.policy.applied.length === 0 ? ['no policy is applied yet, so each node follows its own settings'] : []
     const silent = drift.length === 0 ? await silentFullNodes(cluster) : []
     const doubt = `this node matches the file, but ${silent.join(', ')} did not confirm that, and may have another policy`
-    context.result({
+    terminal.result({
       json: { ...json, unconfirmed: silent },
       quiet: [],
       human: [silent.length > 0 ? doubt : verdict],
@@ -59,19 +68,19 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
     return drift.length === 0 ? EXIT.ok : EXIT.failed
   }
   if (plan.steps.length === 0)
-    return reportRestriction(context, options, {
+    return reportRestriction(terminal, options, {
       json,
       quiet: [],
       human: [`nothing was changed: ${verdict}`],
       spread: await spreadSoFar(cluster),
     })
-  await clusterKey(context, options)
-  const carryOut = await context.progress('checking', prepare(context, { file, cluster, plan, options }))
-  await agree(context, options, changes, async () => {
-    const now = await planFor(file, await readCluster(context, options, true), options.prune === true)
+  await clusterKey(connection, options)
+  const carryOut = await terminal.progress('checking', prepare(terminal, connection, { file, cluster, plan, options }))
+  await agree(terminal, options, changes, async () => {
+    const now = await planFor(file, await readCluster(terminal, connection, options, true), options.prune === true)
     return isDeepStrictEqual(now.differences, differences)
   })
-  context.ifUnfinished(
+  terminal.ifUnfinished(
     'The file may be applied only in part. Repeat the command, which makes the changes that are missing.',
   )
   const spread = await carryOut()
@@ -81,7 +90,7 @@ export const applyPolicy = async (context: Context, path: string, options: Apply
       ? `applied the policy, with ${made}`
       : `made ${made}, but the cluster still differs from the file in ${counted(left, 'place')}: each line with ? counts until you pass --prune`,
   ]
-  return reportRestriction(context, options, { json: { ...json, applied: true }, quiet: [], human, spread })
+  return reportRestriction(terminal, options, { json: { ...json, applied: true }, quiet: [], human, spread })
 }
 
 const riskOf = ({ text, widens, irreversible }: PolicyDifferenceJson): string | undefined => {
@@ -96,14 +105,14 @@ const whyItStays = ({ change, text }: PolicyDifferenceJson): string | undefined 
   return text.startsWith('approval.') ? 'stays until the file says required = false' : 'set by a command, so it stays'
 }
 
-const show = (context: Context, differences: readonly PolicyDifferenceJson[], warnings: readonly string[]): void => {
-  for (const one of context.json || context.quiet ? [] : differences) {
+const show = (terminal: Terminal, differences: readonly PolicyDifferenceJson[], warnings: readonly string[]): void => {
+  for (const one of terminal.json || terminal.quiet ? [] : differences) {
     const risk = riskOf(one)
-    const remark = risk ? context.style.red(risk) : whyItStays(one)
-    context.line(`${SIGNS[one.change]} ${revealed(one.text)}${remark ? `  [${remark}]` : ''}`)
+    const remark = risk ? terminal.style.red(risk) : whyItStays(one)
+    terminal.line(`${SIGNS[one.change]} ${revealed(one.text)}${remark ? `  [${remark}]` : ''}`)
   }
-  for (const warning of warnings.slice(0, WARNINGS_MAX)) context.warn(warning)
-  if (warnings.length > WARNINGS_MAX) context.warn(`and ${warnings.length - WARNINGS_MAX} more, which --json shows`)
+  for (const warning of warnings.slice(0, WARNINGS_MAX)) terminal.warn(warning)
+  if (warnings.length > WARNINGS_MAX) terminal.warn(`and ${warnings.length - WARNINGS_MAX} more, which --json shows`)
 }
 
 /**
@@ -112,7 +121,7 @@ const show = (context: Context, differences: readonly PolicyDifferenceJson[], wa
  * @throws CommandError unless the user agrees.
  */
 const agree = async (
-  context: Context,
+  terminal: Terminal,
   options: ConfirmOptions,
   changes: readonly PolicyDifferenceJson[],
   isCurrent: () => Promise<boolean>,
@@ -120,11 +129,11 @@ const agree = async (
   const risky = changes.find(({ irreversible }) => irreversible) ?? changes.find(riskOf)
   const risk = risky && `"${SIGNS[risky.change]} ${revealed(risky.text)}" ${riskOf(risky)}`
   if (options.yes) return
-  if (!canAsk(context)) {
+  if (!canAsk(terminal)) {
     if (risk !== undefined) throw cancelled(`${risk}; pass --yes to agree`)
     return
   }
-  await confirm(context, options, `this applies to all nodes${risk ? `, and ${risk}` : ''}`)
+  await confirm(terminal, options, `this applies to all nodes${risk ? `, and ${risk}` : ''}`)
   if (!(await isCurrent())) throw cancelled('the cluster has changed meanwhile; repeat the command to see how')
 }
 

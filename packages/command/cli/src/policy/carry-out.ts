@@ -6,8 +6,9 @@ import { formatPolicySettings } from '@rollcall/protocol'
 import { submitDecision } from '../credentials/decide.ts'
 import { prepareTeam, removeTeam, tokensOfTeam } from '../credentials/team-changes.ts'
 import type { DataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import type { PresentCluster } from './present.ts'
 import type { PolicyFile } from './read-file.ts'
 
@@ -29,11 +30,15 @@ const inGroups = async <T, R>(items: readonly T[], work: (item: T) => Promise<R>
 }
 
 /** Finds what would stop the changes halfway. Returns the function that makes them, which says how far they have spread. */
-export const prepare = async (context: Context, application: Application): Promise<() => Promise<ConfirmationJson>> => {
+export const prepare = async (
+  terminal: Terminal,
+  connection: Connection,
+  application: Application,
+): Promise<() => Promise<ConfirmationJson>> => {
   const { file, cluster, plan, options } = application
   const { client } = cluster
   const newTeams = plan.steps.flatMap((step) => (step.kind === 'create_teams' ? step.names : []))
-  const teams = await inGroups(newTeams, (name) => prepareTeam(context, name, options, cluster.teams))
+  const teams = await inGroups(newTeams, (name) => prepareTeam(terminal, connection, name, options, cluster.teams))
   const { registration } = file.settings
   const unlisted = teams.filter(
     ({ id }) => registration.policy === 'developers' && !registration.developers.includes(id),
@@ -50,24 +55,30 @@ export const prepare = async (context: Context, application: Application): Promi
   const take = async (step: Step): Promise<ConfirmationJson | undefined> => {
     switch (step.kind) {
       case 'approval':
-        return context.change(
+        return terminal.change(
           `turned approval ${step.isRequired ? 'on' : 'off'}`,
           client.requireApproval(step.isRequired),
         )
       case 'rules': {
-        const answer = await applyRules(context, application, step.mayWiden)
+        const answer = await applyRules(terminal, application, step.mayWiden)
         if (answer.held_back && step === plan.steps.findLast(({ kind }) => kind === 'rules')) throw changedMeanwhile()
         return answer
       }
       case 'settings': {
         const policy = { replaces, text: formatPolicySettings(step.settings) }
-        const decision = { kind: 'policy', subjects: [], policy, nowMs: context.nowMs() } as const
-        const answer = await context.change('applied the settings', submitDecision(context, options, decision))
+        const decision = { kind: 'policy', subjects: [], policy, nowMs: Date.now() } as const
+        const answer = await terminal.change('applied the settings', submitDecision(connection, options, decision))
         replaces = [String(answer.decision_id)]
         return undefined
       }
       case 'remove_team':
-        await removeTeam(context, options, step.team, await tokensOfTeam(context, options, step.team.developer_id))
+        await removeTeam(
+          terminal,
+          connection,
+          options,
+          step.team,
+          await tokensOfTeam(connection, options, step.team.developer_id),
+        )
         return undefined
       case 'create_teams':
         await inGroups(teams, (team) => team.create())
@@ -97,7 +108,7 @@ const changedMeanwhile = (): CommandError =>
   })
 
 const applyRules = async (
-  context: Context,
+  terminal: Terminal,
   { file, cluster, plan, options }: Application,
   mayWiden: boolean,
 ): Promise<RulesAppliedJson> => {
@@ -105,7 +116,7 @@ const applyRules = async (
   // Each request completes at least one service.
   for (let left = wanted.services.length + plan.differences.length; left >= 0; left--) {
     const request = cluster.client.applyRules({ ...wanted, may_widen: mayWiden })
-    const answer = await context.change('changed rules', request, ({ differences }) => differences.length > 0)
+    const answer = await terminal.change('changed rules', request, ({ differences }) => differences.length > 0)
     if (!answer.has_more) return answer
   }
   throw changedMeanwhile()

@@ -3,12 +3,13 @@ import type { NamedSettings } from '@rollcall/access'
 import type { AdminRuleListJson, ClusterPolicyJson } from '@rollcall/answers'
 import { RollcallClient } from '@rollcall/client'
 import { parsePolicySettings } from '@rollcall/protocol'
-import { adminToken } from '../credentials/admin-token.ts'
+import { adminToken, hasGivenToken } from '../credentials/admin-token.ts'
 import { clusterKey, isAtThisMachine } from '../credentials/cluster-key.ts'
 import { type ListedTeam, listTeams } from '../credentials/teams.ts'
 import type { DataOptions } from '../local/data-folder.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 export interface PresentCluster {
   readonly client: RollcallClient
@@ -28,11 +29,12 @@ const TIMEOUTS = { attemptTimeoutMs: 20_000, deadlineMs: 60_000 }
 
 /** @param prefersKey false uses a key that no option names only if there is no token or login. */
 export const readCluster = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   options: DataOptions,
   prefersKey: boolean,
 ): Promise<PresentCluster> => {
-  const client = await operatorClient(context, options, prefersKey)
+  const client = await operatorClient(terminal, connection, options, prefersKey)
   const policy = (await client.read('/v1/cluster/policy')) as unknown as ClusterPolicyJson
   const nodes = policy.nodes.flatMap(({ name, settings, unset = [] }) =>
     settings === undefined ? [] : { name, settings: parsePolicySettings(settings), unset },
@@ -51,7 +53,7 @@ export const readCluster = async (
     nodes,
     unknown,
     sources: applied.length > 0 ? applied : nodes,
-    teams: await listTeams(context, client),
+    teams: await listTeams(connection, client),
     rules,
   }
 }
@@ -68,25 +70,30 @@ export const silentFullNodes = async ({ client, policy }: PresentCluster): Promi
   return [...new Set([...silent, ...(policy.unconfirmed ?? []), ...unlisted])].filter((name) => !edges.includes(name))
 }
 
-const operatorClient = async (context: Context, options: DataOptions, prefersKey: boolean): Promise<RollcallClient> => {
+const operatorClient = async (
+  terminal: Terminal,
+  connection: Connection,
+  options: DataOptions,
+  prefersKey: boolean,
+): Promise<RollcallClient> => {
   const isNamed = (options.data ?? options.config) !== undefined
-  const hasToken = context.hasTokenOrLogin || Boolean(context.environment.ROLLCALL_ADMIN_TOKEN)
+  const hasToken = hasGivenToken(connection)
   // The registry of someone else could repeat a request that the key of this machine has signed.
-  const isMeant = isAtThisMachine(context) || Boolean(context.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
+  const isMeant = isAtThisMachine(connection) || Boolean(terminal.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
   const key =
     (isNamed || prefersKey || (!hasToken && isMeant)) &&
-    (await clusterKey(context, options).catch((error: unknown) => {
+    (await clusterKey(connection, options).catch((error: unknown) => {
       if (isNamed || !(error instanceof UsageError)) throw error
     }))
   const token = key
     ? undefined
     : await adminToken(
-        context,
+        connection,
         'Reading the policy',
         'the cluster key in --data DIR, or a token with the scope check or admin',
       )
   return new RollcallClient({
-    ...context.optionsWithoutToken(context.registries.urls),
+    ...connection.optionsWithoutToken(connection.registries.urls),
     ...TIMEOUTS,
     ...(token && { token }),
   })

@@ -3,8 +3,8 @@
 import type { WantedPolicy } from '@rollcall/access'
 import { readInputFile, readInputStream } from '@rollcall/identity/node'
 import { type FileProblem, fileProblem, parseTomlFile } from '@rollcall/node/config'
-import type { Context } from '../program/context.ts'
 import { UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { lineOf } from './lines.ts'
 import { PolicyReader, SHOWN_MAX } from './reader.ts'
 
@@ -14,8 +14,8 @@ export interface PolicyFile extends WantedPolicy {
 }
 
 /** @param given a path, or `-` for standard input. @throws UsageError */
-export const readPolicyFile = async (context: Context, given: string): Promise<PolicyFile> => {
-  const name = given === '-' ? 'standard input' : context.path(given, 'the policy file')
+export const readPolicyFile = async (terminal: Terminal, given: string): Promise<PolicyFile> => {
+  const name = given === '-' ? 'standard input' : terminal.path(given, 'the policy file')
   const { text, document } = await parsed(name, given === '-')
   // A pipe whose first command has failed must not end every right.
   if (Object.keys(document).length === 0)

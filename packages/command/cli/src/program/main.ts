@@ -4,12 +4,13 @@ import { namedDataFolder } from '../local/data-folder.ts'
 import { CheckedOutput } from '../output/checked-output.ts'
 import { terminalJson, terminalLine, terminalText, withoutPasswords } from '../output/terminal.ts'
 import { Changes } from './changes.ts'
-import { Context, type Streams } from './context.ts'
+import { Connection } from './connection.ts'
 import { CommandError, candidateLines, OutputError, reportOf, reportText } from './failure.ts'
 import { leaveParserUnoptimized } from './http-parser.ts'
 import { loadCommands, wordsOf } from './load-commands.ts'
 import { makeProgram } from './program.ts'
 import { onStopSignal } from './signals.ts'
+import { type Streams, Terminal } from './terminal.ts'
 
 const LINGER_MS = 300
 
@@ -44,7 +45,7 @@ export const runCommand = async (
 ): Promise<number> => {
   const { stdout, stderr } = streams
   let exit = 0
-  let context: Context | undefined
+  let connection: Connection | undefined
   let releaseSignals: (() => void) | undefined
   const changes = new Changes(() => {
     releaseSignals = onStop?.((signal) => {
@@ -56,8 +57,9 @@ export const runCommand = async (
   const program = makeProgram(
     await loadCommands(wordsOf(withoutCarriageReturns(args))),
     (options) => {
-      context = new Context(options, { ...streams, nodeData, changes })
-      return context
+      const terminal = new Terminal(options, streams, changes)
+      connection = new Connection({ ...options, nodeData }, terminal)
+      return { terminal, connection }
     },
     (code) => {
       exit = code
@@ -69,7 +71,7 @@ export const runCommand = async (
   const fail = (error: unknown): number => {
     const report = reportOf(
       error,
-      error instanceof RollcallError ? context?.remedyFor(error) : undefined,
+      error instanceof RollcallError ? connection?.remedyFor(error) : undefined,
       changes.soFar,
     )
     if (!('isPrinted' in report)) {

@@ -2,16 +2,17 @@
 import { otherVariables } from '@rollcall/node/variable-names'
 import { type Argument, Command, type Option, type OutputConfiguration } from 'commander'
 import { VERSION } from '../version.ts'
-import type { CommonOptions, Context } from './context.ts'
+import type { ConnectionOptions, Invocation } from './connection.ts'
 import { EXAMPLES } from './examples.ts'
 import { mainHelp, rejectUnknownVerb } from './help.ts'
 import { collect } from './options.ts'
+import type { OutputOptions, Terminal } from './terminal.ts'
 
 /**
  * Declares the arguments of one command on `command` and returns its action. Commander passes the options and the
  * command as the last two arguments.
  */
-export type Verb = (command: Command) => (context: Context, ...args: never[]) => Promise<number | undefined>
+export type Verb = (command: Command) => (invocation: Invocation, ...args: never[]) => Promise<number | undefined>
 
 export interface Group<V = Verb> {
   readonly about: string
@@ -20,6 +21,8 @@ export interface Group<V = Verb> {
 
 /** Commands by their heading in the help, in its order. */
 export type Commands<V = Verb> = Readonly<Record<string, Readonly<Record<string, V | Group<V>>>>>
+
+type GlobalOptions = OutputOptions & ConnectionOptions
 
 export const withGlobalOptions = (program: Command): Command =>
   program
@@ -36,7 +39,7 @@ export const withGlobalOptions = (program: Command): Command =>
 
 export const makeProgram = (
   table: Commands,
-  contextOf: (options: CommonOptions) => Context,
+  invoke: (options: GlobalOptions) => Invocation,
   exitWith: (code: number) => void,
   output: OutputConfiguration = {},
   { hasVersionValue = false }: { readonly hasVersionValue?: boolean } = {},
@@ -58,9 +61,9 @@ export const makeProgram = (
     for (const input of [...command.options, ...command.registeredArguments]) acceptAnyCase(input)
     command.addHelpText('after', () => examplesText(pathOf(command)))
     command.action(async (...args: unknown[]) => {
-      const context = contextOf(program.opts<CommonOptions>())
-      if (!REPORT_VARIABLES.has(pathOf(command).join(' '))) await warnOfMistypedVariables(context)
-      exitWith((await action(context, ...(args as never[]))) ?? 0)
+      const invocation = invoke(program.opts<GlobalOptions>())
+      if (!REPORT_VARIABLES.has(pathOf(command).join(' '))) await warnOfMistypedVariables(invocation.terminal)
+      exitWith((await action(invocation, ...(args as never[]))) ?? 0)
     })
   }
   const addGroup = (name: string, { about, verbs }: Group): void => {
@@ -93,10 +96,11 @@ export const makeProgram = (
 const REPORT_VARIABLES: ReadonlySet<string> = new Set(['node start', 'node check', 'node config show'])
 
 /** A variable that resembles none of ours may belong to the user's own program. */
-const warnOfMistypedVariables = async (context: Context): Promise<void> => {
-  if (otherVariables(context.environment).length === 0) return
+const warnOfMistypedVariables = async (terminal: Terminal): Promise<void> => {
+  if (otherVariables(terminal.environment).length === 0) return
   const { unknownVariables } = await import('@rollcall/node/variables')
-  for (const { meant, warning } of unknownVariables(context.environment)) if (meant !== undefined) context.warn(warning)
+  for (const { meant, warning } of unknownVariables(terminal.environment))
+    if (meant !== undefined) terminal.warn(warning)
 }
 
 /** Lets `--type Agent` mean `agent`. */

@@ -1,9 +1,9 @@
 /** Prints the result of a request once, or with `--watch` again after each change until stopped. */
 import { pause, RollcallError, systemClock } from '@rollcall/client'
 import type { Command } from 'commander'
-import type { Context, Views } from '../program/context.ts'
 import { EXIT } from '../program/failure.ts'
 import { onStopSignal } from '../program/signals.ts'
+import type { Terminal, Views } from '../program/terminal.ts'
 
 export interface Answer extends Views {
   readonly exit: number
@@ -24,34 +24,34 @@ export const withWatchOption = (command: Command): Command =>
   command.option('--watch', 'print the result again after each change, until stopped')
 
 /** Returns the exit code. @throws RollcallError if the first request fails. */
-export const printAnswer = async (context: Context, { watch }: WatchOptions, fetch: Fetch): Promise<number> => {
-  if (watch === true) return watchAnswer(context, fetch)
+export const printAnswer = async (terminal: Terminal, { watch }: WatchOptions, fetch: Fetch): Promise<number> => {
+  if (watch === true) return watchAnswer(terminal, fetch)
   const answer = await fetch(new AbortController().signal)
-  context.result(answer)
+  terminal.result(answer)
   return answer.exit
 }
 
-const watchAnswer = async (context: Context, fetch: Fetch): Promise<number> => {
+const watchAnswer = async (terminal: Terminal, fetch: Fetch): Promise<number> => {
   const stop = new AbortController()
   const release = onStopSignal(() => stop.abort())
-  context.outputFailure.addEventListener('abort', () => stop.abort(), { signal: stop.signal })
+  terminal.outputFailure.addEventListener('abort', () => stop.abort(), { signal: stop.signal })
   const stopped = new Promise<undefined>((resolve) => {
     stop.signal.addEventListener('abort', () => resolve(undefined))
   })
   try {
     let next = await Promise.race([fetch(stop.signal), stopped])
     for (let shown: string | undefined; next !== undefined;) {
-      const version = context.quiet ? next.quiet.join('\n') : (next.version ?? next.human.join('\n'))
-      if (context.hasScreen) context.draw(next)
+      const version = terminal.quiet ? next.quiet.join('\n') : (next.version ?? next.human.join('\n'))
+      if (terminal.hasScreen) terminal.draw(next)
       else if (version !== shown) {
-        if (shown !== undefined && !context.json && !context.quiet) context.line('')
-        context.result(next)
+        if (shown !== undefined && !terminal.json && !terminal.quiet) terminal.line('')
+        terminal.result(next)
       }
       shown = version
       await pause(systemClock, INTERVAL_MS, stop.signal)
       next = stop.signal.aborted
         ? undefined
-        : await Promise.race([failureAsAnswer(context, fetch, stop.signal), stopped])
+        : await Promise.race([failureAsAnswer(terminal, fetch, stop.signal), stopped])
     }
   } finally {
     release()
@@ -60,13 +60,13 @@ const watchAnswer = async (context: Context, fetch: Fetch): Promise<number> => {
 }
 
 /** Shows a failure like a result and goes on: a node may return, and an entity may be registered again. */
-const failureAsAnswer = async (context: Context, fetch: Fetch, signal: AbortSignal): Promise<Answer> => {
+const failureAsAnswer = async (terminal: Terminal, fetch: Fetch, signal: AbortSignal): Promise<Answer> => {
   try {
     return await fetch(signal)
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
     const { code, message } = error
-    const human = [context.style.red(`${code}: ${message}`)]
+    const human = [terminal.style.red(`${code}: ${message}`)]
     return { exit: EXIT.failed, json: { error: code, message }, quiet: [code], human, version: code }
   }
 }

@@ -1,6 +1,7 @@
 /** Sends the same request to every node of the cluster and compares the answers. */
 import { type ClusterNode, type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { clusterViews, howToName } from './cluster-views.ts'
 
 export interface NodeAnswer<T> {
@@ -17,29 +18,37 @@ export interface NodeAnswer<T> {
  * URL. @throws RollcallError if the list cannot be fetched.
  */
 export const askAll = async <T>(
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   ask: (client: RollcallClient) => Promise<T>,
 ): Promise<readonly NodeAnswer<T>[]> => {
-  const views = await context.progress('fetching the list of nodes', clusterViews(context, context.registries.urls))
+  const views = await terminal.progress(
+    'fetching the list of nodes',
+    clusterViews(connection, connection.registries.urls),
+  )
   const nodes = views[0]?.nodes ?? []
   const urlOf = ({ node_id: id, url }: ClusterNode): string => views.find(({ self }) => self.node_id === id)?.url ?? url
-  const asked = Promise.all(nodes.map((node) => askOne(context, { node: node.name, url: urlOf(node) }, ask)))
-  const answers = await context.progress(`querying ${nodes.length} nodes`, asked)
-  warnOfWithheldToken(context, answers)
+  const asked = Promise.all(nodes.map((node) => askOne(connection, { node: node.name, url: urlOf(node) }, ask)))
+  const answers = await terminal.progress(`querying ${nodes.length} nodes`, asked)
+  warnOfWithheldToken(terminal, connection, answers)
   return answers
 }
 
-const warnOfWithheldToken = (context: Context, answers: readonly NodeAnswer<unknown>[]): void => {
-  const named = context.registries.urls
+const warnOfWithheldToken = (
+  terminal: Terminal,
+  connection: Connection,
+  answers: readonly NodeAnswer<unknown>[],
+): void => {
+  const named = connection.registries.urls
   const others = answers
     .filter(({ url, error }) => error?.details?.scope !== undefined && !named.includes(url))
     .map(({ url }) => url)
-  if (others.length > 0 && context.hasTokenOrLogin)
-    context.warn(`the token goes only to registries that you name: ${howToName(context, [...named, ...others])}`)
+  if (others.length > 0 && connection.hasTokenOrLogin)
+    terminal.warn(`the token goes only to registries that you name: ${howToName(connection, [...named, ...others])}`)
 }
 
 const askOne = async <T>(
-  context: Context,
+  connection: Connection,
   found: { readonly node: string; readonly url: string },
   ask: (client: RollcallClient) => Promise<T>,
 ): Promise<NodeAnswer<T>> => {
@@ -49,7 +58,7 @@ const askOne = async <T>(
     return { ...found, answer: undefined, error }
   }
   try {
-    return { ...found, answer: await ask(context.clientOf([url])), error: undefined }
+    return { ...found, answer: await ask(connection.clientOf([url])), error: undefined }
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
     return { ...found, answer: undefined, error }

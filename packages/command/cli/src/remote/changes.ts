@@ -1,7 +1,8 @@
 /** Reads the changes and calls in the logs of all nodes, which the node that answers has merged. */
 import type { CallSummaryJson } from '@rollcall/answers'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 export interface LoggedNode extends JsonObject {
   readonly name: string
@@ -51,35 +52,35 @@ const TIMEOUT_MS = 20_000
 type Query = Readonly<Record<string, string>>
 
 export const readChanges = async (
-  context: Context,
+  connection: Connection,
   query: Query,
   token?: string,
   urls?: readonly string[],
 ): Promise<ChangePage> => {
-  const answer = await ask(context, 'log', query, token, urls)
+  const answer = await ask(connection, 'log', query, token, urls)
   return { changes: objectsIn<LoggedChange>(answer.changes), ...gapsIn(answer) }
 }
 
 /** @param token is sent instead of the command's usual token or login. */
-export const readCalls = async (context: Context, query: Query, token?: string): Promise<CallPage> => {
-  const answer = await ask(context, 'calls', query, token)
+export const readCalls = async (connection: Connection, query: Query, token?: string): Promise<CallPage> => {
+  const answer = await ask(connection, 'calls', query, token)
   return {
     calls: objectsIn<LoggedCall>(answer.calls),
     ...gapsIn(answer),
   }
 }
 
-export const readCallSummary = async (context: Context, query: Query, token?: string): Promise<CallSummaryJson> =>
-  (await ask(context, 'calls/summary', query, token)) as unknown as CallSummaryJson
+export const readCallSummary = async (connection: Connection, query: Query, token?: string): Promise<CallSummaryJson> =>
+  (await ask(connection, 'calls/summary', query, token)) as unknown as CallSummaryJson
 
 const ask = (
-  context: Context,
+  connection: Connection,
   log: string,
   query: Query,
   token?: string,
-  urls: readonly string[] = context.registries.urls,
+  urls: readonly string[] = connection.registries.urls,
 ): Promise<JsonObject> =>
-  context
+  connection
     .clientOf(urls, undefined, { timeoutMs: TIMEOUT_MS, token })
     .read(`/v1/audit/${log}?${new URLSearchParams(query)}`)
 
@@ -95,9 +96,9 @@ const objectsIn = <T extends JsonObject>(list: Json | undefined): readonly T[] =
 export const fullName = ({ team, name, subject }: LoggedChange): string =>
   team !== undefined && name !== '' ? `${team}/${name}` : name || subject
 
-export const warnOfUnanswered = (context: Context, nodes: readonly LoggedNode[]): void => {
+export const warnOfUnanswered = (terminal: Terminal, nodes: readonly LoggedNode[]): void => {
   if (nodes.length > 0)
-    context.warn(`no answer from ${nodes.map(({ name }) => name).join(', ')}; what callers did there is missing`)
+    terminal.warn(`no answer from ${nodes.map(({ name }) => name).join(', ')}; what callers did there is missing`)
 }
 
 export const gapOfChanges = ({ name, gone_at: at }: JsonObject): string =>

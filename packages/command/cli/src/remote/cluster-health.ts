@@ -1,6 +1,7 @@
 /** Describes the health of a cluster. A split is converged on each side, so convergence alone is never shown as good. */
+
 import type { Cluster, ClusterHealth, ClusterProblem } from '@rollcall/client'
-import type { Context } from '../program/context.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 export type ClusterStatus = Cluster & ClusterHealth
 
@@ -34,7 +35,7 @@ export const sentenceOf = ({ text, remedy }: ShownProblem): string => (remedy ? 
 
 /** Returns the verdict, then the problems. @param unreached why this computer cannot use some machines. */
 export const healthLines = (
-  { style }: Pick<Context, 'style'>,
+  { style }: Terminal,
   cluster: ClusterStatus,
   unreached: readonly string[] = [],
 ): readonly string[] => {

@@ -17,8 +17,9 @@ import {
   type Subject,
 } from '@rollcall/protocol'
 import { teamInUse } from '../credentials/developer.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { AmbiguousError, CommandError, EXIT, LocalError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { nameMeantBy, resolveOrSuggest } from './meant-name.ts'
 
 /** Description of an argument that names an entity. */
@@ -42,16 +43,21 @@ const CANDIDATES_MAX = 10
  * Returns the id of the entity that `text` names, or that of the current key if `text` is undefined. A complete id needs
  * no request. @throws AmbiguousError if several entities match, CommandError if none does.
  */
-export const findEntity = async (context: Context, text: string | undefined, isExact = false): Promise<EntityId> => {
-  if (text === undefined) return ownEntity(context)
+export const findEntity = async (
+  terminal: Terminal,
+  connection: Connection,
+  text: string | undefined,
+  isExact = false,
+): Promise<EntityId> => {
+  if (text === undefined) return ownEntity(connection)
   const id = parseEntityId(foldText(text))
   if (id !== undefined) return id
-  const client = context.client()
+  const client = connection.client()
   // Tables show shortened ids with an ellipsis.
   const asked = matches(client, text.trim().replace(/…$/, ''), isExact).catch((error: unknown) =>
-    ownMatch(context, text, error),
+    ownMatch(connection, text, error),
   )
-  const found = await context.progress(`looking for ${text}`, asked)
+  const found = await terminal.progress(`looking for ${text}`, asked)
   const [first, second] = found
   const only = second === undefined ? parseEntityId(String(first?.entity_id)) : undefined
   if (only !== undefined) return only
@@ -71,42 +77,49 @@ export const findEntity = async (context: Context, text: string | undefined, isE
  * Like `findEntity`, for commands that change or remove. A bare name must be that of exactly one entity. The catalog would prefer a
  * running namesake, or read `My Agent` as `my-agent`, and the operator may mean neither.
  */
-export const findEntityToChange = (context: Context, text: string | undefined): Promise<EntityId> =>
-  findEntity(context, text, true)
+export const findEntityToChange = (
+  terminal: Terminal,
+  connection: Connection,
+  text: string | undefined,
+): Promise<EntityId> => findEntity(terminal, connection, text, true)
 
 /** Like `findEntityToChange`, but also accepts the complete id of a developer or a node. */
-export const findSubjects = (context: Context, texts: readonly string[]): Promise<readonly Subject[]> =>
-  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntityToChange(context, text)))
+export const findSubjects = (
+  terminal: Terminal,
+  connection: Connection,
+  texts: readonly string[],
+): Promise<readonly Subject[]> =>
+  Promise.all(texts.map(async (text) => parseSubject(text.trim()) ?? findEntityToChange(terminal, connection, text)))
 
 /** Returns the agent or service of the current key, whichever is registered; the agent if neither is. */
-const ownEntity = async (context: Context): Promise<EntityId> => {
-  const stored = await readKeyFile(context.keyPath)
-  if (!stored.ok && stored.code === 'not_found' && !context.hasChosenKey)
+const ownEntity = async (connection: Connection): Promise<EntityId> => {
+  const stored = await readKeyFile(connection.keyFile.path)
+  if (!stored.ok && stored.code === 'not_found' && !connection.keyFile.isChosen)
     throw new LocalError({
       ...stored,
       message: `name a service or an instance; without a name it needs --key FILE, because the ${stored.message}`,
     })
-  const { publicKey, seed } = await context.key()
+  const { publicKey, seed } = await connection.keyFile.read()
   const agent = entityIdOf('agent', publicKey)
   const service = entityIdOf('service', publicKey)
-  const client = context.client(nativeSigner(seed))
+  const client = connection.client(nativeSigner(seed))
   if (await isRegistered(client, agent)) return agent
   return (await isRegistered(client, service)) ? service : agent
 }
 
 /** Returns a client that has the current key, if there is one. At a private registry, it reads what that key owns. */
-export const ownersClient = async (context: Context): Promise<RollcallClient> => {
-  const team = teamInUse(context)
-  if (team !== undefined) return context.client(team.signer)
-  const pair = await readKeyFile(context.keyPath)
-  return context.client(pair.ok ? nativeSigner(pair.value.seed) : undefined)
+export const ownersClient = async (connection: Connection): Promise<RollcallClient> => {
+  const team = teamInUse(connection)
+  if (team !== undefined) return connection.client(team.signer)
+  const pair = await readKeyFile(connection.keyFile.path)
+  return connection.client(pair.ok ? nativeSigner(pair.value.seed) : undefined)
 }
 
 /** Finds the name of the current key's entity where the caller may not search. @throws `error` otherwise. */
-const ownMatch = async (context: Context, text: string, error: unknown): Promise<readonly JsonObject[]> => {
+const ownMatch = async (connection: Connection, text: string, error: unknown): Promise<readonly JsonObject[]> => {
   if (!(error instanceof RollcallError) || error.details?.scope === undefined) throw error
-  const own = await ownEntity(context)
-    .then(async (id) => (await ownersClient(context)).get(id))
+  const own = await ownEntity(connection)
+    .then(async (id) => (await ownersClient(connection)).get(id))
     .catch(() => Promise.reject(error))
   if (foldText(own.name ?? '') !== foldText(text)) throw error
   return [own]

@@ -1,7 +1,8 @@
 /** Finds the node that an argument names: by id, by the start of an id, or by name. */
 import { foldText, type NodeId, parseNodeId } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { CommandError, EXIT, UsageError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 /** Description of an argument that names a node. */
 export const NODE = 'name, id or unique start of the id, as shown by `node peers`'
@@ -10,10 +11,10 @@ export const NODE = 'name, id or unique start of the id, as shown by `node peers
 const ID_START = '12D3KooW'
 
 /** Returns the id of the node that `text` names. A complete id needs no request. */
-export const findNode = async (context: Context, text: string): Promise<NodeId> => {
+export const findNode = async (terminal: Terminal, connection: Connection, text: string): Promise<NodeId> => {
   const id = parseNodeId(text)
   if (id !== undefined) return id
-  const { nodes } = await context.progress('fetching the list of nodes', context.client().cluster())
+  const { nodes } = await terminal.progress('fetching the list of nodes', connection.client().cluster())
   const isStart = text.length > ID_START.length && text.startsWith(ID_START)
   const found = [
     ...new Set([...named(nodes, text), ...nodes.filter(({ node_id }) => isStart && node_id.startsWith(text))]),

@@ -4,8 +4,9 @@ import { randomInt } from 'node:crypto'
 import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } from '@rollcall/client'
 import { routable } from '@rollcall/core'
 import { type EntityId, foldText, parseEntityId, parseFqan, parseServiceId } from '@rollcall/protocol'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import { AmbiguousError } from '../program/failure.ts'
+import type { Terminal } from '../program/terminal.ts'
 import { findEntity } from './find-entity.ts'
 
 const INSTANCES_MAX = 1_000
@@ -18,17 +19,19 @@ export type Named =
   | { readonly id?: undefined; readonly service: ServiceDetail }
 
 export const findService = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   text: string,
   ignored: readonly number[] = NO_ANSWER,
 ): Promise<ServiceDetail | undefined> => {
   try {
-    return await context.progress(`looking for ${text}`, context.client().service(text, { limit: INSTANCES_MAX }))
+    return await terminal.progress(`looking for ${text}`, connection.client().service(text, { limit: INSTANCES_MAX }))
   } catch (error) {
     if (!(error instanceof RollcallError)) throw error
     if (ignored.includes(error.http ?? 0)) return undefined
     // Programs read the entities among which they can choose.
-    if (error.code === 'ambiguous') await findEntity(context, text).catch((found: unknown) => rethrow(found, error))
+    if (error.code === 'ambiguous')
+      await findEntity(terminal, connection, text).catch((found: unknown) => rethrow(found, error))
     throw error
   }
 }
@@ -44,11 +47,17 @@ export const entityIdsOf = ({ instances }: ServiceDetail): readonly string[] =>
   )
 
 /** Takes a name, `TEAM/NAME`, an id or its start; or nothing for the entity of the current key. */
-export const findNamed = async (context: Context, text: string | undefined): Promise<Named> => {
+export const findNamed = async (
+  terminal: Terminal,
+  connection: Connection,
+  text: string | undefined,
+): Promise<Named> => {
   const fqan = parseFqan(text ?? '')
   const isEntity = text === undefined || parseEntityId(foldText(text)) !== undefined || Boolean(fqan?.version)
-  const service = isEntity ? undefined : await findService(context, fqan ? `${fqan.handle}/${fqan.name}` : text)
-  if (service === undefined) return { id: await findEntity(context, text) }
+  const service = isEntity
+    ? undefined
+    : await findService(terminal, connection, fqan ? `${fqan.handle}/${fqan.name}` : text)
+  if (service === undefined) return { id: await findEntity(terminal, connection, text) }
   const [only, other] = entityIdsOf(service)
   const isAsked = parseServiceId(foldText(text ?? '')) !== undefined || (fqan !== undefined && service.implied !== true)
   const id = other === undefined && !isAsked ? parseEntityId(only ?? '') : undefined

@@ -14,12 +14,12 @@ const isOverloaded = async (response: Response): Promise<boolean> =>
  * one refusal among the hundreds of requests of `cluster apply` does not end it.
  */
 export const provingFetch =
-  (key: Signer, nowMs: () => number): NonNullable<ClientOptions['fetch']> =>
+  (key: Signer): NonNullable<ClientOptions['fetch']> =>
   async (url, init) => {
     const request = { method: init.method ?? 'GET', url: new URL(url).href, body: String(init.body ?? '') }
     for (let repeats = 0; ; repeats++) {
       const headers = new Headers(init.headers)
-      headers.set(OPERATOR_PROOF_HEADER, signOperatorProof(key, request, nowMs()))
+      headers.set(OPERATOR_PROOF_HEADER, signOperatorProof(key, request, Date.now()))
       const response = await proxiedFetch(url, { ...init, headers })
       if (repeats === REPEATS_MAX || !(await isOverloaded(response))) return response
       await pause(systemClock, PAUSE_MS, init.signal ?? undefined)

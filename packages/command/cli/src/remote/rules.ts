@@ -6,7 +6,8 @@ import { type ConfirmOptions, canAsk, confirm } from '../output/confirm.ts'
 import { reportRestriction, type StrictOptions } from '../output/restriction.ts'
 import { ruleFacts, unofferedWarning } from '../output/rules.ts'
 import { facts } from '../output/table.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
+import type { Terminal } from '../program/terminal.ts'
 
 /** A service that can have no rules, or a caller who may read only what its key owns. */
 const NO_RULES = [401, 403, 404, 422]
@@ -35,16 +36,17 @@ const remedyOf = ({ action }: RuleChange): string =>
 
 /** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
 export const changeRules = async (
-  context: Context,
+  terminal: Terminal,
+  connection: Connection,
   change: RuleChange,
   done: string,
   options: StrictOptions & ConfirmOptions = {},
 ): Promise<number> => {
-  const token = await adminToken(context, 'Changing a rule', 'the token of its team or an admin token')
-  const client = adminClient(context, token)
-  if (change.action === 'disable' && canAsk(context) && !options.yes)
-    await askIfUnmatched(context, token, change.target)
-  const answer = await context.change(
+  const token = await adminToken(connection, 'Changing a rule', 'the token of its team or an admin token')
+  const client = adminClient(connection, token)
+  if (change.action === 'disable' && canAsk(terminal) && !options.yes)
+    await askIfUnmatched(terminal, connection, token, change.target)
+  const answer = await terminal.change(
     `changed the rules of ${change.target}`,
     client.changeRules(change, token),
     ({ changed }) => changed,
@@ -54,23 +56,28 @@ export const changeRules = async (
   const first =
     unmatched === undefined || change.action === 'allow' || change.action === 'add_watchers' ? done : unmatched
   const human = [first, ...(lines.length > 0 ? ['', ...lines] : [])]
-  const code = reportRestriction(context, options, {
+  const code = reportRestriction(terminal, options, {
     json: answer,
     quiet: [change.target],
     human,
     spread: answer.changed ? answer : {},
     unmatched: unmatched === undefined ? undefined : { message: unmatched, remedy: remedyOf(change) },
   })
-  if (change.action === 'allow' && !context.json) await warnOfUnoffered(context, client, answer)
+  if (change.action === 'allow' && !terminal.json) await warnOfUnoffered(terminal, client, answer)
   return code
 }
 
 /** A node that cannot tell must not hold up a disable. */
-const askIfUnmatched = async (context: Context, token: string, target: string): Promise<void> => {
+const askIfUnmatched = async (
+  terminal: Terminal,
+  connection: Connection,
+  token: string,
+  target: string,
+): Promise<void> => {
   const [found] = await Promise.allSettled([
-    rulesOf(context.clientOf(context.registries.urls, undefined, { token, timeoutMs: 2_000 }), target),
+    rulesOf(connection.clientOf(connection.registries.urls, undefined, { token, timeoutMs: 2_000 }), target),
   ])
-  if (found.status === 'fulfilled' && found.value?.unmatched) await confirm(context, {}, found.value.unmatched)
+  if (found.status === 'fulfilled' && found.value?.unmatched) await confirm(terminal, {}, found.value.unmatched)
 }
 
 const whyWithoutEffect = (
@@ -85,11 +92,11 @@ const whyWithoutEffect = (
   return action === 'allow' || action === 'add_watchers' ? unmatched : undefined
 }
 
-const warnOfUnoffered = async (context: Context, client: RollcallClient, rules: ServiceRulesJson): Promise<void> => {
+const warnOfUnoffered = async (terminal: Terminal, client: RollcallClient, rules: ServiceRulesJson): Promise<void> => {
   // The rule is already stored, so the command succeeds even if the service does not exist yet or cannot be read.
   const service = await client.service(rules.service).catch((error: unknown): undefined => {
     if (!(error instanceof RollcallError)) throw error
   })
   const warning = service && unofferedWarning(service, rules)
-  if (warning !== undefined) context.warn(warning)
+  if (warning !== undefined) terminal.warn(warning)
 }

@@ -4,25 +4,25 @@ import { RollcallError, type Service } from '@rollcall/client'
 import { needsOwnAccount, useOf, wayOf } from '@rollcall/utils/service-use'
 import { fullNameOf } from '../output/service.ts'
 import { shellQuote } from '../output/shell-quote.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 
 /** Returns undefined if the service is neither offered nor exposed. */
-export const useSentence = async (context: Context, service: Service): Promise<string | undefined> => {
+export const useSentence = async (connection: Connection, service: Service): Promise<string | undefined> => {
   const calls = wayOf(service)
   if (calls?.allowed === undefined) return undefined
-  const connection = needsOwnAccount(calls) ? await connectionAt(context, service) : undefined
+  const account = needsOwnAccount(calls) ? await connectionAt(connection, service) : undefined
   const { kind, sentence } = useOf(calls, {
-    isCaller: context.hasTokenOrLogin || context.nodeToken(context.client().registry) !== undefined,
-    connection,
+    isCaller: connection.hasTokenOrLogin || connection.nodeToken(connection.client().registry) !== undefined,
+    connection: account,
   })
   if (kind === 'connect') return `${sentence} Run \`rollcall login ${shellQuote(fullNameOf(service))}\`.`
   if (kind !== 'log_in') return sentence
   return `${sentence} Run \`rollcall login\`, or set ROLLCALL_TOKEN.`
 }
 
-const connectionAt = async (context: Context, { service_id: service }: Service): Promise<string | undefined> => {
+const connectionAt = async (connection: Connection, { service_id: service }: Service): Promise<string | undefined> => {
   try {
-    const answer = await context.client().read(`/v1/connections?${new URLSearchParams({ service })}`)
+    const answer = await connection.client().read(`/v1/connections?${new URLSearchParams({ service })}`)
     return (answer as unknown as ConnectionListJson).connections[0]?.state
   } catch (error) {
     // The sentence then says only that the service asks for an account.

@@ -2,7 +2,7 @@
 
 import { RollcallError } from '@rollcall/client'
 import { type Machine, MESH_PORT, readMachines, urlOf } from '../machines/machines-file.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 import type { ClusterStatus } from './cluster-health.ts'
 
 const TIMEOUT_MS = 3_000
@@ -18,16 +18,16 @@ const adviceOn = (failure: string, { name, port }: Machine): string => {
 
 /** Returns a sentence for each machine that clients cannot use. @param cluster undefined if no node has described it. */
 export const machineProblems = async (
-  context: Context,
+  connection: Connection,
   cluster: ClusterStatus | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
-  const folder = context.savedCluster?.folder
+  const folder = connection.savedCluster?.folder
   const machines = (folder === undefined ? undefined : readMachines(folder))?.machines ?? []
   const problemAt = async (machine: Machine): Promise<string | []> => {
     const url = urlOf(machine)
     try {
-      const client = context.clientOf([url], undefined, { timeoutMs: TIMEOUT_MS })
+      const client = connection.clientOf([url], undefined, { timeoutMs: TIMEOUT_MS })
       const { not_ready: reason } = await client.read('/health', { signal })
       if (reason !== undefined)
         return `${url} is not ready: ${reason}${String(reason).includes('cannot reach') ? UNREACHED : ''}`
@@ -39,6 +39,6 @@ export const machineProblems = async (
     }
   }
   return (
-    await Promise.all(machines.filter((one) => context.registries.urls.includes(urlOf(one))).map(problemAt))
+    await Promise.all(machines.filter((one) => connection.registries.urls.includes(urlOf(one))).map(problemAt))
   ).flat()
 }

@@ -2,7 +2,7 @@
 import { type RollcallClient, RollcallError } from '@rollcall/client'
 import { isServiceId, objectAt, parseDeveloperId, parseEntryId, type Subject } from '@rollcall/protocol'
 import type { Unmatched } from '../output/restriction.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 
 const TIMEOUT_MS = 2_000
 const AT_ONCE = 50
@@ -13,30 +13,30 @@ export interface Strangers {
   readonly unchecked: readonly Subject[]
 }
 
-export const unknownSubjects = async (context: Context, subjects: readonly Subject[]): Promise<Strangers> => {
+export const unknownSubjects = async (connection: Connection, subjects: readonly Subject[]): Promise<Strangers> => {
   const answers: (boolean | undefined)[] = []
   // A node that cannot tell must not hold up the removal for each part of a long list.
   for (let at = 0; at < subjects.length && !answers.includes(undefined); at += AT_ONCE)
-    answers.push(...(await Promise.all(subjects.slice(at, at + AT_ONCE).map((one) => isUnknown(context, one)))))
+    answers.push(...(await Promise.all(subjects.slice(at, at + AT_ONCE).map((one) => isUnknown(connection, one)))))
   return {
     unknown: subjects.filter((_, at) => answers[at] === true),
     unchecked: subjects.filter((_, at) => answers[at] === undefined),
   }
 }
 
-const quickClient = (context: Context): RollcallClient =>
-  context.clientOf(context.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
+const quickClient = (connection: Connection): RollcallClient =>
+  connection.clientOf(connection.registries.urls, undefined, { timeoutMs: TIMEOUT_MS })
 
 /** Empty if the node cannot tell. */
-export const bannedIds = async (context: Context): Promise<readonly unknown[]> => {
-  const [answer] = await Promise.allSettled([quickClient(context).read('/v1/cluster/bans')])
+export const bannedIds = async (connection: Connection): Promise<readonly unknown[]> => {
+  const [answer] = await Promise.allSettled([quickClient(connection).read('/v1/cluster/bans')])
   const bans = answer.status === 'fulfilled' && answer.value.bans
   return Array.isArray(bans) ? bans.map((one) => objectAt(one).id) : []
 }
 
 /** Undefined if the node cannot tell. */
-const isUnknown = async (context: Context, subject: Subject): Promise<boolean | undefined> => {
-  const [client, id] = [quickClient(context), parseEntryId(subject)]
+const isUnknown = async (connection: Connection, subject: Subject): Promise<boolean | undefined> => {
+  const [client, id] = [quickClient(connection), parseEntryId(subject)]
   try {
     if (id === undefined) {
       const { nodes, missing } = await client.cluster()

@@ -1,13 +1,13 @@
 import { RollcallError } from '@rollcall/client'
 import type { DeveloperId } from '@rollcall/protocol'
 import { counted } from '../output/counted.ts'
-import type { Context } from '../program/context.ts'
+import type { Connection } from '../program/connection.ts'
 
 const NAMED_MAX = 10
 
 /** Says what the removal of a developer ends. */
-export const whatEnds = async (context: Context, id: DeveloperId): Promise<string> => {
-  const client = context.client()
+export const whatEnds = async (connection: Connection, id: DeveloperId): Promise<string> => {
+  const client = connection.client()
   try {
     const [{ services, total }, entities] = await Promise.all([
       client.services({ developer: id, limit: NAMED_MAX }),
