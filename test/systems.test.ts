@@ -14,7 +14,7 @@ import { environmentOf, outputOf, ProcessPipe } from '../packages/calls/upstream
 import { guardContainer } from '../packages/calls/upstream/src/process/container.ts'
 import { Child } from '../packages/calls/watcher/src/process/child.ts'
 import { engineAddress } from '../packages/calls/watcher/src/sources/docker/address.ts'
-import { shellQuote, withVariables } from '../packages/command/cli/src/output/shell-quote.ts'
+import { shellQuote, withVariables } from '../packages/command/terminal/src/output/shell-quote.ts'
 import { fromEnvironment } from '../packages/node/node/src/config/sources.ts'
 import { loadSeedFile } from '../packages/registry/data/src/seed-file.ts'
 import { copyStore, fillView } from '../packages/registry/store-level/src/store-files.ts'

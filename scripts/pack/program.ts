@@ -69,7 +69,7 @@ export const stageProgram = async (target: string): Promise<void> => {
     absWorkingDir: repoRoot,
     // A thread or process is started by the URL of its file, so it needs an entry point.
     entryPoints: {
-      rollcall: 'packages/command/cli/dist/program/main.js',
+      rollcall: 'packages/command/cli/dist/main.js',
       watcher: 'packages/calls/watcher/dist/index.js',
       'encoder-main': 'packages/node/encoder/dist/process/encoder-main.js',
       'signature-thread': 'packages/node/node/dist/signatures/signature-thread.js',
@@ -106,7 +106,10 @@ export const stageProgram = async (target: string): Promise<void> => {
     },
     dependencies: {
       ...client.dependencies,
-      ...rangesOf(EXTERNAL, ['packages/registry/store-level', 'packages/node/node', 'packages/command/cli']),
+      ...rangesOf(
+        EXTERNAL,
+        ['store-level', 'node', 'cli', 'editors'].map((name) => folderOfPackage(name)),
+      ),
     },
     optionalDependencies: readManifest('.').optionalDependencies,
   })

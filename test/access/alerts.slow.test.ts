@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { startInstance } from '@rollcall/client/node'
-import { clusterTokenId } from '../../packages/command/cli/src/credentials/cluster-tokens.ts'
+import { clusterTokenId } from '../../packages/command/cluster/src/tokens/cluster-tokens.ts'
 import { until } from '../e2e/support/wait.ts'
 import { LocalCluster } from './local-cluster.ts'
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { loadConfig, type RunningNode, startNode } from '@rollcall/node'
 import type { Signer } from '@rollcall/protocol'
 import { withOpenAccess } from '@rollcall/testkit'
-import { runCommand } from '../../packages/command/cli/src/program/main.ts'
+import { runCommand } from '../../packages/command/cli/src/main.ts'
 import { createClusterKey } from '../../packages/node/node/src/membership/cluster-key.ts'
 import { until } from '../e2e/support/wait.ts'
 

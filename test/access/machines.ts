@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadConfig, parseInvitation, startNode } from '@rollcall/node'
 import { withOpenAccess } from '@rollcall/testkit'
-import { runCommand } from '../../packages/command/cli/src/program/main.ts'
+import { runCommand } from '../../packages/command/cli/src/main.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { eventually } from './policy-support.ts'
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { mock } from 'node:test'
-import { runCommand } from '../../packages/command/cli/src/program/main.ts'
+import { runCommand } from '../../packages/command/cli/src/main.ts'
 import { until } from '../e2e/support/wait.ts'
 
 export const CLOSED = '[access]\nread = "token"\n[registration]\npolicy = "token"\n'

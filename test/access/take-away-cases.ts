@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { RollcallClient } from '@rollcall/client'
-import { clusterTokenId as idOf } from '../../packages/command/cli/src/credentials/cluster-tokens.ts'
+import { clusterTokenId as idOf } from '../../packages/command/cluster/src/tokens/cluster-tokens.ts'
 import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
 import { eventually, operatorOf, statusAt } from './policy-support.ts'
 

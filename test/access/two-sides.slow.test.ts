@@ -1,7 +1,7 @@
 /** A token is revoked at one node and replaced at the other, while neither hears of the other. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { clusterTokenId as idOf } from '../../packages/command/cli/src/credentials/cluster-tokens.ts'
+import { clusterTokenId as idOf } from '../../packages/command/cluster/src/tokens/cluster-tokens.ts'
 import { Machines } from './machines.ts'
 import { eventually, statusAt } from './policy-support.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
 import type { Desk, Running } from '../../packages/command/cli/test/command.ts'
-import { age, fails, savedLogins, succeeds } from '../../packages/command/cli/test/login-support.ts'
+import { age, fails, savedLogins, succeeds } from '../../packages/command/connection/test/login-support.ts'
 import { stretched, until, within } from '../e2e/support/wait.ts'
 
 interface Setup {

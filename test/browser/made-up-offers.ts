@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { accountAt, startGuarded } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
 import { startLedger, toolOf } from '../../packages/calls/calls/test/nodes/support/ledger.ts'
-import { runCommand } from '../../packages/command/cli/src/program/main.ts'
+import { runCommand } from '../../packages/command/cli/src/main.ts'
 import { until } from '../e2e/support/wait.ts'
 import { offer } from './ledgers.ts'
 

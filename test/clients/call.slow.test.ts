@@ -24,7 +24,7 @@ import { expose, RELAY } from '../../packages/calls/calls/test/nodes/relay/suppo
 import { byHand } from '../../packages/calls/calls/test/nodes/support/by-hand.mjs'
 import { detectedFields } from '../../packages/calls/watcher/src/probes/fields.ts'
 import { UrlProbe } from '../../packages/calls/watcher/src/probes/url-probe.ts'
-import { runCommand } from '../../packages/command/cli/src/program/main.ts'
+import { runCommand } from '../../packages/command/cli/src/main.ts'
 import { Desk } from '../../packages/command/cli/test/command.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 import { Cluster, FAST } from '../e2e/support/node-process.ts'

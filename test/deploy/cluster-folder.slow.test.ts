@@ -6,8 +6,8 @@ import fs, { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, stat
 import { syncBuiltinESMExports } from 'node:module'
 import { test } from 'node:test'
 import { formatInvitation, loadConfig, parseInvitation, startNode } from '@rollcall/node'
-import { createCa, issue, pemOfKey } from '../../packages/command/cli/src/machines/certificates.ts'
 import { atDesk } from '../../packages/command/cli/test/command.ts'
+import { createCa, issue, pemOfKey } from '../../packages/command/cluster/src/machines/certificates.ts'
 import { eventually } from '../access/policy-support.ts'
 import { freePort } from '../e2e/support/free-port.ts'
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { mock } from 'node:test'
 import { NODE_TOKEN_PREFIX } from '@rollcall/node'
 import { signDecision } from '@rollcall/protocol'
-import { createCa, issue, pemOfKey } from '../../packages/command/cli/src/machines/certificates.ts'
+import { createCa, issue, pemOfKey } from '../../packages/command/cluster/src/machines/certificates.ts'
 import { Agent } from '../../packages/registry/runtime/test/support/agent.ts'
 import { eventually, USUAL_LAG_MS } from './site.ts'
 

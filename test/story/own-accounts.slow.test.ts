@@ -13,7 +13,7 @@ import { startEntry } from '../../packages/calls/calls/test/nodes/support/bridge
 import { accountAt } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
 import { BY_HAND, editor } from '../../packages/calls/calls/test/nodes/support/servers.ts'
 import { atBuiltDesk, Running } from '../../packages/command/cli/test/command.ts'
-import { age } from '../../packages/command/cli/test/login-support.ts'
+import { age } from '../../packages/command/connection/test/login-support.ts'
 import { keycloakMissing, startKeycloak } from '../browser/keycloak.ts'
 import { browserMissing, faultsOf, headline, launchBrowser } from '../browser/page.ts'
 import { freePort } from '../e2e/support/free-port.ts'

@@ -1,7 +1,7 @@
 /** Asks every surface of one node about one service, and says where they disagree. It derives no health itself. */
 import { Resolver } from 'node:dns/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { runCommand } from '../../packages/command/cli/src/program/main.ts'
+import { runCommand } from '../../packages/command/cli/src/main.ts'
 
 const TIMEOUT_MS = 5_000
 const ZONE = 'rollcall.internal'

@@ -33,7 +33,7 @@ type Manifest = {
 
 /** The rows of the table `| level | package | depends on | … |`; names stand in backquotes. */
 export function readTable(document: string): Row[] {
-  return [...document.matchAll(/^\| *(\d) *\| *`([\w-]+)` *\|([^|]*)\|/gm)].map(
+  return [...document.matchAll(/^\| *(\d+) *\| *`([\w-]+)` *\|([^|]*)\|/gm)].map(
     ([, level, name = '', dependsOn = '']) => ({
       name,
       level: Number(level),

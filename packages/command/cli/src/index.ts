@@ -1,11 +1,11 @@
 /** The `rollcall` command line. `main` runs it, `describeProgram` lists its commands. */
 
+import { loadAllCommands } from './load-commands.ts'
 import { type CommandFacts, describeCommand } from './program/describe.ts'
-import { loadAllCommands } from './program/load-commands.ts'
 import { makeProgram } from './program/program.ts'
 
+export { main } from './main.ts'
 export type { CommandFacts, OptionFacts } from './program/describe.ts'
-export { main } from './program/main.ts'
 
 const COMMANDS = await loadAllCommands()
 

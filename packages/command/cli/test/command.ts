@@ -108,7 +108,7 @@ export class Desk {
   /** Runs a command in this process, which takes milliseconds instead of a second of processor time. */
   async call(args: readonly string[], environment: Record<string, string> = {}): Promise<Ended> {
     // Loading it takes more than a second, and many files only start processes.
-    const { runCommand } = await import('../src/program/main.ts')
+    const { runCommand } = await import('../src/main.ts')
     const [stdout, stderr] = [new Text(), new Text()]
     const code = await runCommand(args, { stdout, stderr, environment: { ...this.environment, ...environment } })
     return { code, stdout: stdout.text, stderr: stderr.text }

@@ -33,7 +33,7 @@ test('a child of dev that ignores SIGTERM is killed after dev was', (t) =>
 
 test('a child of dev cleans up without a signal, which Windows lacks', () =>
   atDesk(async (desk) => {
-    const script = `import { stopWithDev } from ${JSON.stringify(new URL('../src/program/signals.ts', import.meta.url))}
+    const script = `import { stopWithDev } from ${JSON.stringify(new URL('../../terminal/src/signals.ts', import.meta.url))}
       const alive = setInterval(() => {}, 1000)
       process.on('SIGTERM', () => { console.log('connected:', process.connected); clearInterval(alive) })
       stopWithDev()

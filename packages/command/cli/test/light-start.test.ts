@@ -11,8 +11,8 @@ const onlyStaticImports = {
 
 test('commands and watchers start without the libraries that only a node needs', async () => {
   const { metafile } = await build({
-    absWorkingDir: fileURLToPath(new URL('../src', import.meta.url)),
-    entryPoints: ['program/main.ts', 'program/commands.ts', 'fleet/run.ts', 'agent/run.ts'],
+    absWorkingDir: fileURLToPath(new URL('../..', import.meta.url)),
+    entryPoints: ['cli/src/main.ts', 'cli/src/everyday/search.ts', 'run/src/fleet/run.ts', 'run/src/entity/run.ts'],
     conditions: ['@rollcall/source'],
     plugins: [onlyStaticImports],
     platform: 'node',

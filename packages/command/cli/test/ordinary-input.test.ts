@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parseInvitation } from '@rollcall/node'
-import { table } from '../src/output/table.ts'
-import { chooseRegistries } from '../src/remote/registry.ts'
+import { chooseRegistries } from '../../connection/src/nodes/registry.ts'
+import { table } from '../../terminal/src/output/table.ts'
 import { atDesk, type Desk } from './command.ts'
 
 const ENCODINGS: Readonly<Record<string, (text: string) => Uint8Array | string>> = {

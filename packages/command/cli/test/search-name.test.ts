@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
-import { runCommand } from '../src/program/main.ts'
+import { runCommand } from '../src/main.ts'
 
 test('a search without hits succeeds although the node refuses to show services', async (t) => {
   const server = createServer(({ url }, response) => {

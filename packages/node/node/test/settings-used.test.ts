@@ -45,7 +45,7 @@ test('modules share no name, setting, metric or protocol with each other or with
 })
 
 test('every setting is read by the node, the API or a module', () => {
-  const isReader = /^packages\/[^/]+\/(?!settings|cli|node\/src\/config)[^/]+\/src\/(?!settings\.ts)/
+  const isReader = /^packages\/(?!command)[^/]+\/(?!settings|node\/src\/config)[^/]+\/src\/(?!settings\.ts)/
   const sources = readRepo((path) => isReader.test(path))
     .map(({ text }) => text)
     .join('\n')

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { operatorOf } from '../../../../../test/access/policy-support.ts'
-import { AUDIENCE, MockIssuer } from '../../../../command/cli/test/mock-issuer.ts'
+import { AUDIENCE, MockIssuer } from '../../../../command/connection/test/mock-issuer.ts'
 import { company, eventually } from './support/company.ts'
 
 const issuer = await MockIssuer.start()

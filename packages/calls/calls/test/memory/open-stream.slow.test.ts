@@ -1,7 +1,7 @@
 /** An agent says "On it" in a plain message, and gives its answer only after the caller has seen that. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { runCommand } from '../../../../command/cli/src/program/main.ts'
+import { runCommand } from '../../../../command/cli/src/main.ts'
 import { STREAM, said, scriptedAgent, sse, status, stored } from '../../../serving/test/support/scripted-agent.ts'
 import { company, eventually } from './support/company.ts'
 

@@ -1,11 +1,10 @@
 /** Gives a callable agent a task, and follows that to its end. At a terminal, it asks the user the agent's questions. */
 import type { CallToolResult } from '@modelcontextprotocol/client'
 import { ENDS_OF_TASKS, RollcallClient, type Task, type TaskEvent } from '@rollcall/client'
+import type { Connection } from '@rollcall/connection'
 import { AGENT_TOOL, type JsonObject } from '@rollcall/protocol'
-import { answerTo, canAsk } from '../output/confirm.ts'
-import type { Connection } from '../program/connection.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
+import type { Terminal } from '@rollcall/terminal'
+import { answerTo, CommandError, canAsk, EXIT } from '@rollcall/terminal'
 import { asTold } from './through-node.ts'
 import { print } from './tool-result.ts'
 

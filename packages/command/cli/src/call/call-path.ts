@@ -1,6 +1,6 @@
 /** Sends a plain request to an agent, and prints the answer as it arrives. */
 import { reasonOf } from '@rollcall/client'
-import { terminalText } from '../output/terminal.ts'
+import { terminalText } from '@rollcall/terminal'
 import type { Data } from './data.ts'
 import { type Call, interrupted, refused, send } from './send.ts'
 

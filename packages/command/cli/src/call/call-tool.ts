@@ -1,8 +1,8 @@
 /** Calls a tool at the MCP server itself. */
 import { asksForLogin, EndpointFault, openMcp, RollcallError, reasonOf } from '@rollcall/client'
 import { errorIn, type McpMessage, objectAt, progressIn, textAt, toolRequest, withTextAt } from '@rollcall/protocol'
+import { CommandError, EXIT } from '@rollcall/terminal'
 import { clientAfter, type Listed, LoginRefused, listTools } from '@rollcall/upstream'
-import { CommandError, EXIT } from '../program/failure.ts'
 import { McpExchange } from './mcp-exchange.ts'
 import { type Call, interrupted, refused } from './send.ts'
 import { registeredTool, requireSame } from './tool-definition.ts'

@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer'
 import { open } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { asOneLine, isJsonObject, jsonProblem } from '@rollcall/protocol'
-import { UsageError } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
+import type { Terminal } from '@rollcall/terminal'
+import { UsageError } from '@rollcall/terminal'
 
 export interface Data {
   readonly body: Buffer | Readable

@@ -1,7 +1,7 @@
 /** Carries the requests of the MCP client to one agent. It follows the redirects of a greeting, and none of a call. */
 import type { Fetch } from '@rollcall/client'
+import { CommandError, EXIT } from '@rollcall/terminal'
 import { webStreamOf } from '@rollcall/upstream'
-import { CommandError, EXIT } from '../program/failure.ts'
 import { type Call, refused, send } from './send.ts'
 import { isBelow } from './target.ts'
 

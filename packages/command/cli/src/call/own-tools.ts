@@ -1,8 +1,9 @@
 /** Calls for a token that has only the scope `call`. It cannot look a service up, so it goes by the tools that a node shows it. */
+
+import type { Connection } from '@rollcall/connection'
 import { AGENT_TOOL, canonicalJson, isJsonObject, objectAt } from '@rollcall/protocol'
-import type { Connection } from '../program/connection.ts'
-import { UsageError } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
+import type { Terminal } from '@rollcall/terminal'
+import { UsageError } from '@rollcall/terminal'
 import { callAgent } from './call-agent.ts'
 import { argumentsIn } from './data.ts'
 import { isPath } from './target.ts'

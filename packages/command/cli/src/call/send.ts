@@ -6,12 +6,11 @@
 import type { Readable } from 'node:stream'
 import { errorOfAnswer, proxyFor, reasonOf } from '@rollcall/client'
 import { proxyAgent } from '@rollcall/client/node'
+import type { Connection } from '@rollcall/connection'
 import { withoutTeamKey } from '@rollcall/protocol'
+import type { Terminal } from '@rollcall/terminal'
+import { CommandError, EXIT, VERSION } from '@rollcall/terminal'
 import type { Dispatcher } from 'undici'
-import type { Connection } from '../program/connection.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
-import { VERSION } from '../version.ts'
 import { offline, type Target } from './target.ts'
 
 export interface Call {

@@ -1,16 +1,12 @@
 /** Chooses the instance that a call goes to, and the way to it. */
 
 import type { Entity, ServiceDetail } from '@rollcall/client'
+import type { Connection } from '@rollcall/connection'
 import { routable } from '@rollcall/core'
 import { compareText, isJsonObject, parseEntityId } from '@rollcall/protocol'
-import { healthIn, healthInWords } from '../output/health.ts'
-import { ago } from '../output/time.ts'
-import type { Connection } from '../program/connection.ts'
-import { CommandError, EXIT, UsageError } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
-import { ambiguous } from '../remote/find-entity.ts'
-import { anyRoute, type Named } from '../remote/find-service.ts'
-import { getAnywhere } from '../remote/get-anywhere.ts'
+import { ambiguous, anyRoute, getAnywhere, healthIn, healthInWords, type Named } from '@rollcall/services'
+import type { Terminal } from '@rollcall/terminal'
+import { ago, CommandError, EXIT, UsageError } from '@rollcall/terminal'
 
 export interface Target {
   readonly id: string

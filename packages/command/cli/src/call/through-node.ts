@@ -1,9 +1,9 @@
 /** Calls a tool of a callable service: the node passes the call to its watcher. */
 import { errorSpec, RollcallError, ToolError } from '@rollcall/client'
+import type { Connection } from '@rollcall/connection'
 import type { CallProgress } from '@rollcall/protocol'
-import type { Connection } from '../program/connection.ts'
-import { CommandError } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
+import type { Terminal } from '@rollcall/terminal'
+import { CommandError } from '@rollcall/terminal'
 import type { ToolCall } from './call-tool.ts'
 import { progressText, showResult } from './tool-result.ts'
 

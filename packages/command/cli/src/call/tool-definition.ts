@@ -9,8 +9,8 @@ import {
   revealed,
   type Tool,
 } from '@rollcall/protocol'
+import { CommandError, EXIT } from '@rollcall/terminal'
 import { pick, TOOL_MEMBERS } from '@rollcall/upstream'
-import { CommandError, EXIT } from '../program/failure.ts'
 import type { Call } from './send.ts'
 import type { Target } from './target.ts'
 

@@ -1,9 +1,9 @@
 /** Reads the id of a tool, `SERVICE:TOOL`, as `rollcall search --tools` prints it. */
 import { RollcallError } from '@rollcall/client'
+import type { Connection } from '@rollcall/connection'
 import { isJsonObject, type JsonObject, quoteText } from '@rollcall/protocol'
-import type { Connection } from '../program/connection.ts'
-import { CommandError } from '../program/failure.ts'
-import { serviceMeantBy } from '../remote/meant-name.ts'
+import { serviceMeantBy } from '@rollcall/services'
+import { CommandError } from '@rollcall/terminal'
 
 export const describeTool = (connection: Connection, id: string, signal?: AbortSignal): Promise<JsonObject> =>
   connection.client().read(`/v1/tools/definition?${new URLSearchParams({ id })}`, { ...(signal && { signal }) })

@@ -1,8 +1,7 @@
 import type { CallToolResult, Progress } from '@modelcontextprotocol/client'
 import { textAt, withTextAt } from '@rollcall/protocol'
-import { WrittenJson } from '../output/terminal.ts'
-import { CommandError, EXIT } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
+import type { Terminal } from '@rollcall/terminal'
+import { CommandError, EXIT, WrittenJson } from '@rollcall/terminal'
 import { forTerminal } from './call-path.ts'
 
 export const progressText = ({ progress, total, message }: Progress): string =>

@@ -3,8 +3,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { cutText } from '@rollcall/protocol'
+import { DEV_CHILD_VARIABLE } from '@rollcall/terminal'
 import { sendSignal } from '@rollcall/upstream'
-import { DEV_CHILD_VARIABLE } from '../program/signals.ts'
 
 export type ChildInit = {
   name: string

@@ -2,7 +2,7 @@
  * Entry point of the demo containers in docker-compose.yml: `node container.js NAME PORT run …` serves a service of the demo,
  * and runs the command in the same process.
  */
-import { main } from '../program/main.ts'
+import { main } from '../main.ts'
 import { SHOP, type ShopName } from './shop.ts'
 import { serveShop } from './shop-server.ts'
 

@@ -9,7 +9,7 @@ import {
   writeKeyFile,
   writeUserFile,
 } from '@rollcall/identity/node'
-import { CommandError, EXIT } from '../program/failure.ts'
+import { CommandError, EXIT } from '@rollcall/terminal'
 import { SECRET_FILE } from './files.ts'
 
 export const DEMO_HANDLE = 'demo'

@@ -1,6 +1,6 @@
 /** Finds the imported servers that do not work. The table shows no cause, and one whose login was refused as healthy. */
 import { causeOf } from '@rollcall/protocol'
-import { terminalLine } from '../output/terminal.ts'
+import { terminalLine } from '@rollcall/terminal'
 import { isOfThisStart, type NodeReport } from './view.ts'
 
 /** A server that refuses its login counts as healthy. The tools of any other one arrive within these reports. */

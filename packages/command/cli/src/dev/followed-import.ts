@@ -1,14 +1,12 @@
 /** The files that `rollcall dev --import` reads, and reads again when one of them or of their editors' settings changes. */
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import type { Draft, KnownTools, Reading } from '@rollcall/editors'
+import { copyOf, type Imported, imported, originalOf } from '@rollcall/editors'
 import { writeUserFile } from '@rollcall/identity/node'
 import type { Json, JsonObject } from '@rollcall/protocol'
-import { copyOf, originalOf } from '../import/editors/editor.ts'
-import type { Draft, Reading } from '../import/found.ts'
-import { type Imported, imported } from '../import/import.ts'
-import type { KnownTools } from '../import/local-tools.ts'
-import { UsageError } from '../program/failure.ts'
-import type { Terminal } from '../program/terminal.ts'
+import type { Terminal } from '@rollcall/terminal'
+import { UsageError } from '@rollcall/terminal'
 import { ServerIds } from './server-ids.ts'
 
 interface FollowedInit {

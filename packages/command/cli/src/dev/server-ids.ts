@@ -4,10 +4,10 @@
  */
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import type { Draft } from '@rollcall/editors'
+import { originalOf } from '@rollcall/editors'
 import { readTextFile, writeUserFile } from '@rollcall/identity/node'
 import { foldText, parseJsonObject, textsIn } from '@rollcall/protocol'
-import { originalOf } from '../import/editors/editor.ts'
-import type { Draft } from '../import/found.ts'
 import { SERVER_IDS_FILE } from './files.ts'
 
 export class ServerIds {

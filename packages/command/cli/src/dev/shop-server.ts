@@ -19,7 +19,7 @@ export const serveShop = async (name: ShopName, host: string, port: number): Pro
     try {
       const headers = request.headers as Record<string, string>
       const body = method === 'POST' ? (Readable.toWeb(request) as ReadableStream) : null
-      const init = { method, headers, body, duplex: 'half' }
+      const init = { method, headers, body, duplex: 'half' as const }
       const answer = await mcp.fetch(new Request(`http://localhost${url}`, init))
       await pipeline(answer.body ?? [], response.writeHead(answer.status, Object.fromEntries(answer.headers)))
     } catch {

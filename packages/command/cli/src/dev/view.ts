@@ -1,6 +1,5 @@
 /** Queries the nodes for the status of entities and prints it as a table. */
-import { fitted } from '../output/table.ts'
-import { terminalLine, terminalText } from '../output/terminal.ts'
+import { fitted, terminalLine, terminalText } from '@rollcall/terminal'
 
 const REQUEST_TIMEOUT_MS = 900
 const DEFAULT_COLUMNS = 120

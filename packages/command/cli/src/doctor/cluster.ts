@@ -1,7 +1,7 @@
 /** Checks the cluster, and keeps other checks from blaming the agent for a fault of the nodes. */
 
-import { EXIT } from '../program/failure.ts'
-import { type ClusterStatus, missingText, problemsIn, sentenceOf } from '../remote/cluster-health.ts'
+import { type ClusterStatus, missingText, problemsIn, sentenceOf } from '@rollcall/cluster'
+import { EXIT } from '@rollcall/terminal'
 import { type Finding, failed, passed } from './checks.ts'
 
 /** Warnings under which a node can show an agent as inactive that sends its heartbeats correctly. */

@@ -14,14 +14,12 @@ import {
   type SessionEntity,
   sessionEntity,
 } from '@rollcall/client'
+import type { ClusterStatus } from '@rollcall/cluster'
+import type { Connection } from '@rollcall/connection'
+import { allEntities } from '@rollcall/connection'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, entityTypeOf, withOpenUrls } from '@rollcall/protocol'
-import { healthIn } from '../output/health.ts'
-import type { Connection } from '../program/connection.ts'
-import { allEntities } from '../remote/all-entries.ts'
-import type { ClusterStatus } from '../remote/cluster-health.ts'
-import { rulesOf } from '../remote/rules.ts'
-import { useSentence } from '../remote/service-use.ts'
+import { healthIn, rulesOf, useSentence } from '@rollcall/services'
 import { type Check, type Finding, passed, skipped } from './checks.ts'
 import { checkCluster, LIVENESS_WARNINGS, withMissing, withWarnings } from './cluster.ts'
 import { checkCalls, checkInstances, checkKey, checkSecondNode, checkStatus, ofError } from './entity.ts'

@@ -1,11 +1,10 @@
 /** Checks that an editor uses an entry for rollcall, as `rollcall connect` writes or prints it. It asks no node. */
 import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
+import { EditorFiles, type Installation, obstaclesTo } from '@rollcall/editors'
 import { type Json, type JsonObject, objectAt, textsIn } from '@rollcall/protocol'
+import { EXIT } from '@rollcall/terminal'
 import { EDITOR_READINGS, EDITORS } from '@rollcall/utils/editors'
-import { obstaclesTo } from '../connect/in-force.ts'
-import { EditorFiles, type Installation } from '../connect/layers.ts'
-import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed } from './checks.ts'
 
 interface Entry {

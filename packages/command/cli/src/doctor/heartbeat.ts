@@ -1,8 +1,8 @@
 /** Checks that the node accepts the entity and a heartbeat signed with this key. */
 import { type ClientErrorCode, closeReason, errorSpec, type SessionEntity } from '@rollcall/client'
 import { type EntityId, ERRORS } from '@rollcall/protocol'
-import { statusInWords } from '../output/health.ts'
-import { EXIT } from '../program/failure.ts'
+import { statusInWords } from '@rollcall/services'
+import { EXIT } from '@rollcall/terminal'
 import { type Finding, failed, passed } from './checks.ts'
 import type { Reply, Session } from './session.ts'
 

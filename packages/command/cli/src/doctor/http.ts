@@ -1,7 +1,7 @@
 /** Checks that a registry answers over HTTP, is ready, and has the same clock as this machine. */
 import { proxiedFetch, type RollcallClient } from '@rollcall/client'
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
-import { EXIT } from '../program/failure.ts'
+import { EXIT } from '@rollcall/terminal'
 import { type Finding, failed, passed, skipped } from './checks.ts'
 
 const TIMEOUT_MS = 5_000

@@ -1,6 +1,6 @@
 /** Finds the keys that the URLs of records show to every reader, or have shown. It names their places, and never their values. */
 import { isJsonObject, type JsonObject, PUBLISHED_KEY_LABEL, splitUrl, withOpenUrls } from '@rollcall/protocol'
-import { EXIT } from '../program/failure.ts'
+import { EXIT } from '@rollcall/terminal'
 import { type Finding, failed, passed } from './checks.ts'
 
 const NAMED_MAX = 20

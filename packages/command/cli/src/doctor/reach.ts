@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises'
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls, type PeerCertificate } from 'node:tls'
-import { EXIT } from '../program/failure.ts'
+import { EXIT } from '@rollcall/terminal'
 import { type Finding, failed, notApplicable, passed } from './checks.ts'
 
 const TIMEOUT_MS = 5_000

@@ -1,7 +1,7 @@
 /** Finds out why nodes reject the heartbeats of an entity. Each node knows only those that it received itself. */
 import { type BeatRejection, type ClusterNode, type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
 import type { EntityId } from '@rollcall/protocol'
-import { ago } from '../output/time.ts'
+import { ago } from '@rollcall/terminal'
 
 export interface Rejection extends BeatRejection {
   /** Name of the node that rejected the heartbeat. */

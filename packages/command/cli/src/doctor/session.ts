@@ -8,8 +8,8 @@ import {
   type SessionEntity,
 } from '@rollcall/client'
 import { type EntityId, type NodeId, PROTOCOL_VERSION } from '@rollcall/protocol'
+import { VERSION } from '@rollcall/terminal'
 import type { WebSocket } from 'ws'
-import { VERSION } from '../version.ts'
 
 const TIMEOUT_MS = 10_000
 /** Maximum number of queued frames. */

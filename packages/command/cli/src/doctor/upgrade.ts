@@ -6,8 +6,8 @@
 import type { IncomingMessage } from 'node:http'
 import { proxyOptions } from '@rollcall/client/node'
 import { isJsonObject, parseJsonObject } from '@rollcall/protocol'
+import { EXIT } from '@rollcall/terminal'
 import { WebSocket } from 'ws'
-import { EXIT } from '../program/failure.ts'
 import { type Finding, failed, passed } from './checks.ts'
 import { Session } from './session.ts'
 

@@ -1,9 +1,9 @@
 /** The checks that the watchers of a callable service make for `rollcall doctor`, because only they reach its server. */
 import type { DiagnosisJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
+import type { Connection } from '@rollcall/connection'
 import { STEP_NAMES, type StepName } from '@rollcall/protocol'
-import type { Connection } from '../program/connection.ts'
-import { EXIT } from '../program/failure.ts'
+import { EXIT } from '@rollcall/terminal'
 import { type Check, type Finding, failed, notApplicable, passed } from './checks.ts'
 
 const TIMEOUT_MS = 20_000

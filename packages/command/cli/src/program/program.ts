@@ -1,18 +1,12 @@
 /** Builds the command line from a table of commands. */
+
+import type { ConnectionOptions, Invocation, Verb } from '@rollcall/connection'
 import { otherVariables } from '@rollcall/node/variable-names'
+import type { OutputOptions, Terminal } from '@rollcall/terminal'
+import { collect, VERSION } from '@rollcall/terminal'
 import { type Argument, Command, type Option, type OutputConfiguration } from 'commander'
-import { VERSION } from '../version.ts'
-import type { ConnectionOptions, Invocation } from './connection.ts'
 import { EXAMPLES } from './examples.ts'
 import { mainHelp, rejectUnknownVerb } from './help.ts'
-import { collect } from './options.ts'
-import type { OutputOptions, Terminal } from './terminal.ts'
-
-/**
- * Declares the arguments of one command on `command` and returns its action. Commander passes the options and the
- * command as the last two arguments.
- */
-export type Verb = (command: Command) => (invocation: Invocation, ...args: never[]) => Promise<number | undefined>
 
 export interface Group<V = Verb> {
   readonly about: string

@@ -3,8 +3,8 @@ import { Client, SSEClientTransport, StreamableHTTPClientTransport } from '@mode
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { CfWorkerJsonSchemaValidator } from '@modelcontextprotocol/client/validators/cf-worker'
 import { Lines } from '@rollcall/protocol'
-import { Bridge } from '../../../../../command/cli/src/bridge/bridge.ts'
-import { Nodes } from '../../../../../command/cli/src/bridge/nodes.ts'
+import { Bridge } from '../../../../../command/editors/src/bridge/bridge.ts'
+import { Nodes } from '../../../../../command/editors/src/bridge/nodes.ts'
 import { listedName } from '../../../src/selections/tool-names.ts'
 import { scripts } from '../support/programs.ts'
 
