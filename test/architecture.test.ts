@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { readRepo, repoRoot } from '../scripts/repo.ts'
 import { checkPackage, checkTable, type Package, readPackage, readTable } from './tidy/architecture.ts'
+import { checkCircles } from './tidy/circles.ts'
 import { describeFindings } from './tidy/finding.ts'
 import { checkLockfile } from './tidy/lockfile.ts'
 import { checkModules } from './tidy/modules.ts'
@@ -192,4 +193,54 @@ test('imports are read in every form, and not from comments', () => {
   assert.deepEqual(read.strays, ['packages/registry/store/src/a.ts'])
   assert.deepEqual(read.references, ['core'])
   assert.ok(read.used.has('pino-pretty'))
+})
+
+const circlesIn = (sources) =>
+  checkCircles(Object.entries(sources).map(([path, text]) => ({ path: `packages/node/http/${path}`, text })))
+
+test('a circle of folders is reported once, with one import for each arrow', () => {
+  const found = circlesIn({
+    'src/a/one.ts': "import { x } from '../b/deep/two.ts'\nimport { y } from '../b/other.ts'",
+    'src/b/deep/two.ts': "import { x } from '../../c/three.ts'",
+    'src/c/three.ts': "import { x } from '../loose.ts'",
+    'src/loose.ts': "import { x } from './a/one.ts'",
+  })
+  const expected = [
+    'circle of imports: packages/node/http/src/a/ → b/ → c/ → loose.ts → a/',
+    '  a/one.ts imports b/deep/two.ts',
+    '  b/deep/two.ts imports c/three.ts',
+    '  c/three.ts imports loose.ts',
+    '  loose.ts imports a/one.ts',
+  ]
+  assert.deepEqual(found, [expected.join('\n')])
+})
+
+test('every form of import closes a circle, also between files that are in none themselves', () => {
+  for (const back of [
+    "import type { X } from '../a/other.ts'",
+    "await import('../a/other.ts')",
+    "export * from '../a/other.ts'",
+    "import '../a/other.ts'",
+  ])
+    assert.equal(circlesIn({ 'src/a/one.ts': "import '../b/two.ts'", 'src/b/view.tsx': back }).length, 1, back)
+})
+
+test('circles that share no folder are each reported', () => {
+  const found = circlesIn({
+    'src/a/x.ts': "import '../b/x.ts'",
+    'src/b/x.ts': "import '../a/x.ts'\nimport '../c/x.ts'",
+    'src/c/x.ts': "import '../d/x.ts'",
+    'src/d/x.ts': "import '../c/x.ts'",
+  })
+  assert.equal(found.length, 2)
+})
+
+test('a circle needs two folders of the sources', () => {
+  for (const sources of [
+    { 'src/a/x.ts': "import '../b/x.ts'", 'src/b/x.ts': "// import { x } from '../a/x.ts'" },
+    { 'src/a/one/x.ts': "import '../two/x.ts'", 'src/a/two/x.ts': "import '../one/x.ts'" },
+    { 'src/a/x.ts': "import '../loose.ts'", 'src/loose.ts': "import './a/x.ts'" },
+    { 'test/a/x.ts': "import '../b/x.ts'", 'test/b/x.ts': "import '../a/x.ts'" },
+  ])
+    assert.deepEqual(circlesIn(sources), [])
 })

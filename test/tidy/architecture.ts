@@ -43,7 +43,7 @@ export function readTable(document: string): Row[] {
 }
 
 /** The module names that a source imports or re-exports, statically or not; those in comments are none. */
-function specifiersOf(text: string): string[] {
+export function specifiersOf(text: string): string[] {
   const blanked = /(?:^import|\bfrom|\bimport\()\s*(['"])( *)\1/gm
   return [...codeOnly(text).matchAll(blanked)].map((match) => {
     const end = match.index + match[0].length - 1
