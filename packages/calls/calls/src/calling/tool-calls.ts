@@ -118,7 +118,7 @@ export class ToolCalls {
       instancesOf(this.#host.registry, named.service).some((one) => asksForLogin(one) && toolsOf(one).size === 0)
     if (isUnlisted && (code === 'tool_not_found' || (code === 'agent_offline' && !isUnread()))) return providers
     if (code === 'agent_offline') return withSince(this.#host.registry, named.service, failure)
-    if (code !== 'validation_failed' && code !== 'agent_error') return failure
+    if (code !== 'validation_failed') return failure
     const shown = providers.ok
       ? inOrderFor(this.#host.registry, viewer.caller, named.service, toolOrUse(named.name), providers.value)
       : providers

@@ -163,10 +163,13 @@ export class ToolExchange implements Exchange {
     const asking = server.target.isShared === true ? {} : { needs_input: true }
     if ((hasFailed && wasAsked) || value.resultType === 'input_required' || ASKS_FOR_INPUT.includes(error?.code))
       return mayHaveRun('agent_error', WANTS_INPUT, asking)
-    const [schema, needsInput] = [
-      { input_schema: tool?.shown.inputSchema },
-      hasFailed && CANNOT_ASK.test(response.text),
-    ]
+    const needsInput = hasFailed && CANNOT_ASK.test(response.text)
+    const blamesArguments =
+      hasFailed &&
+      this.#window.task?.id === undefined &&
+      (error?.code === RPC_CODE.invalidParams ||
+        (await breaksSchema(tool?.live, objectAt(this.#message.params, 'arguments'))))
+    const schema = blamesArguments && { input_schema: tool?.shown.inputSchema }
     if (!needsInput) this.#request.seen.code = error?.code
     // Even the code for invalid arguments can come from a tool that has begun its work.
     if (error !== undefined) {
@@ -175,10 +178,7 @@ export class ToolExchange implements Exchange {
     }
     const notes = {
       ...(tool !== undefined && isFirstResult(client, envelope.caller) && { new_session: true }),
-      ...(hasFailed &&
-        this.#window.task?.id === undefined &&
-        (await breaksSchema(tool?.live, objectAt(this.#message.params, 'arguments'))) &&
-        schema),
+      ...schema,
       ...(needsInput && asking),
     }
     const text = textAt(response.text, 'result') ?? '{}'
