@@ -8,7 +8,8 @@ export const objectsIn = (list: Json | undefined): JsonObject[] =>
 const about = ({ events, event_count }: JsonObject): string => {
   const [first] = objectsIn(events)
   const more = Number(event_count) - 1
-  return first === undefined ? 'test' : `${first.text}${more > 0 ? `, and ${more} more` : ''}`
+  if (first === undefined) return 'test'
+  return more > 0 ? `${String(first.text).replace(/\.$/, '')}, and ${more} more` : String(first.text)
 }
 
 export const outcomeOf = ({ state, error }: JsonObject): string =>
