@@ -47,6 +47,9 @@ export const EventSchema = Type.Object(
     to: Type.Optional(Type.String()),
     reason: Type.Optional(Type.String({ description: EVENT_REASONS })),
     goodbye_reason: Type.Optional(Type.String({ enum: GOODBYE_REASONS })),
+    calls: Type.Optional(
+      Type.String({ description: 'If an update changes the verdict on its calls: failing, readmitted or recovered.' }),
+    ),
     tools_hash: Type.Optional(Type.String({ description: 'After tools_changed.' })),
     previous_tools_hash: Type.Optional(Type.String()),
     home_node: Type.Optional(Type.String()),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { daysOf, dayTone } from '../src/app/days.ts'
 import { listQuery } from '../src/app/service-query.ts'
-import { countText, servicesHeadline, toneOf } from '../src/app/service-words.ts'
+import { countText, ownersLabels, servicesHeadline, toneOf } from '../src/app/service-words.ts'
 import { eventText } from '../src/app/words.ts'
 
 test('only failures are red, and only healthy is green', () => {
@@ -54,5 +54,17 @@ test('periods are divided at midnight, and unknown time colors no day', () => {
   assert.deepEqual(
     days.map(({ failedMs }) => failedMs / 60_000),
     [0, 0, 1, 120, 0],
+  )
+})
+
+test('an instance shows the labels of its owner, and none that its watcher keeps for itself', () => {
+  const labels = { 'rollcall.watch': 'a1', 'rollcall.id': 'web-1', env: 'prod' }
+  assert.deepEqual(ownersLabels({ labels }), [['env', 'prod']])
+})
+
+test('the feed says when the calls of an instance begin and cease to fail', () => {
+  assert.deepEqual(
+    ['failing', 'readmitted', 'recovered', undefined].map((calls) => eventText({ type: 'updated', calls })),
+    ['is failing its calls', 'gets calls again', 'has recovered from failing calls', 'was updated'],
   )
 })

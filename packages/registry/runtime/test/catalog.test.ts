@@ -197,3 +197,22 @@ test('the uptime of an implied service outlives its entities, and what is not ch
       ],
     )
   }))
+
+test('H9: the event of an update says if it changes the verdict on calls', () =>
+  atNode(async ({ cluster, node, run }) => {
+    const agent = await run('shop', () => ({ observed_by: 'w' }))
+    const said = []
+    node.registry.events.subscribe({ listener: ({ type, calls }) => type === 'updated' && said.push(calls) })
+    for (const fields of [
+      { verdict: { state: 'failing' } },
+      { summary: 'Sells things.' },
+      { verdict: { state: 'readmitted' } },
+      { verdict: null },
+      { verdict: { state: 'not_checked' } },
+      { verdict: null },
+    ]) {
+      await cluster.pass(1)
+      await node.update(agent, fields)
+    }
+    assert.deepEqual(said, ['failing', undefined, 'readmitted', 'recovered', undefined, undefined])
+  }))

@@ -2,13 +2,11 @@
 import { type Cluster, type Entity, type Instance, useApi } from './api.ts'
 import { HealthData, State } from './parts.tsx'
 import { agentPath, Link } from './router.tsx'
-import { stateText, toneOf } from './service-words.ts'
+import { ownersLabels, stateText, toneOf } from './service-words.ts'
 import { ago, nodeOf } from './words.ts'
 
 /** Only the node of an instance has its health data and its latest heartbeat, so each one elsewhere costs a request. */
 const REMOTE_REFRESH_MS = 10_000
-/** Shown below the address. */
-const CONTAINER_LABEL = 'rollcall.id'
 
 interface Around {
   readonly cluster: Cluster | undefined
@@ -20,7 +18,7 @@ export const Instances = ({ instances, ...around }: Around & { instances: readon
     <table class="dense instances">
       <thead>
         <tr>
-          {['Address', 'State', 'Version', 'Observers', 'Last check'].map((title) => (
+          {['Address', 'State', 'Version', 'Observers', 'Last confirmed'].map((title) => (
             <th key={title} scope="col">
               {title}
             </th>
@@ -44,7 +42,6 @@ const Row = ({ instance, cluster, nowMs }: Around & { instance: Instance }) => {
   const fresh = isRemote ? value : undefined
   const checked = fresh?.last_heartbeat ?? instance.checked_at
   const address = instance.service_endpoint || instance.entity_url || `…${id.slice(-6)}`
-  const labels = Object.entries(instance.labels ?? {}).filter(([key]) => key !== CONTAINER_LABEL)
   return (
     <tr class={toneOf(state)}>
       <th scope="row">
@@ -55,7 +52,7 @@ const Row = ({ instance, cluster, nowMs }: Around & { instance: Instance }) => {
         <div class="data">
           {instance.container === undefined ? null : <bdi class="pair">{instance.container}</bdi>}
           <HealthData health={(fresh ?? instance).health} />
-          {labels.map(([key, text]) => (
+          {ownersLabels(instance).map(([key, text]) => (
             <bdi key={key} class="tag">
               {key}:{text}
             </bdi>
@@ -80,7 +77,7 @@ const Row = ({ instance, cluster, nowMs }: Around & { instance: Instance }) => {
           </span>
         ))}
       </td>
-      <td class="num" data-label="last check">
+      <td class="num" data-label="last confirmed">
         {checked === undefined ? 'never' : ago(checked, nowMs)}
       </td>
     </tr>

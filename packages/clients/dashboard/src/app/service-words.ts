@@ -99,3 +99,7 @@ export const watchersHeadline = (watchers: readonly Watcher[]): readonly Phrase[
 /** Flattens the health data of an instance to pairs of a name and a text. */
 export const healthPairs = (health: Entity['health']): readonly (readonly [string, string])[] =>
   Object.entries(health ?? {}).map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)])
+
+/** Leaves out the labels that a watcher sets for its own use. */
+export const ownersLabels = ({ labels }: Pick<Entity, 'labels'>): [string, string][] =>
+  Object.entries(labels ?? {}).filter(([key]) => !key.startsWith('rollcall.'))

@@ -245,7 +245,11 @@ export const eventText = ({
   type,
   reason,
   goodbye_reason: goodbye,
-}: Pick<RegistryEvent, 'type' | 'reason' | 'goodbye_reason'>): string => {
+  calls,
+}: Pick<RegistryEvent, 'type' | 'reason' | 'goodbye_reason' | 'calls'>): string => {
+  if (calls === 'failing') return 'is failing its calls'
+  if (calls === 'readmitted') return 'gets calls again'
+  if (calls === 'recovered') return 'has recovered from failing calls'
   if (goodbye === 'check_failed') return 'failed its check'
   if (goodbye === 'exited') return goodbye
   if (reason === 'expired') return reason

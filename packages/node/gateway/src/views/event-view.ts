@@ -12,6 +12,7 @@ export const eventJson = (event: RegistryEvent): EventJson => ({
   ...(event.developerId === undefined ? {} : { developer_id: event.developerId }),
   ...(event.serviceId === undefined ? {} : { service_id: event.serviceId }),
   ...(event.goodbyeReason === undefined ? {} : { goodbye_reason: event.goodbyeReason }),
+  ...(event.calls === undefined ? {} : { calls: event.calls }),
   ...(event.handle === undefined ? {} : { handle: event.handle }),
   ...(event.fqan === undefined ? {} : { fqan: event.fqan }),
   ...(event.holder === undefined ? {} : { holder: event.holder }),

@@ -38,6 +38,9 @@ export type TransitionReason =
 export type ClaimEventKind =
   'handle_claimed' | 'handle_lost' | 'handle_released' | 'name_registered' | 'name_lost' | 'name_released'
 
+/** An update has changed the verdict on the calls of an instance (H9). `recovered`: it has none anymore. */
+export type CallsChange = 'failing' | 'readmitted' | 'recovered'
+
 export interface RegistryEvent {
   readonly cursor: string
   readonly type: TransitionKind | SuspicionKind | ClaimEventKind | 'tools_changed' | 'gap'
@@ -59,6 +62,7 @@ export interface RegistryEvent {
   readonly reason?: TransitionReason | SuspicionReason | 'conflict_duplicate_name'
   /** Reason that a goodbye stated. */
   readonly goodbyeReason?: GoodbyeReason
+  readonly calls?: CallsChange
   /** Hashes after and before `tools_changed`. */
   readonly toolsHash?: string
   readonly previousToolsHash?: string

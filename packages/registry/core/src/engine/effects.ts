@@ -15,6 +15,7 @@ import type {
   Status,
 } from '@rollcall/protocol'
 import type {
+  CallsChange,
   RegistryEvent,
   RevocationReason,
   SuspicionReason,
@@ -63,6 +64,7 @@ export interface TransitionNote {
   readonly to: Shown | 'deregistered'
   readonly reason: TransitionReason
   readonly goodbyeReason?: GoodbyeReason | undefined
+  readonly calls?: CallsChange | undefined
   /** Service of an instance. */
   readonly serviceId?: ServiceId | undefined
   readonly homeNode: NodeId | undefined

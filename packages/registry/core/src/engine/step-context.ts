@@ -29,6 +29,7 @@ import { merge } from '../merge/merge.ts'
 import { sameRegistration } from '../merge/order.ts'
 import type { Claim } from '../names/claims.ts'
 import type { StoreOp } from '../ports/store.ts'
+import { callsChange } from '../services/watch-index.ts'
 import { completeEntry } from '../state/complete-contents.ts'
 import { delBeat, delEntity, putBeat, putClock, putEntry } from '../state/rows.ts'
 import { deltaOf, type EntityState, type RegistryState } from '../state/state.ts'
@@ -309,6 +310,7 @@ export class StepContext {
     const kind = kindOf(entity, change)
     // An edge node accepts no registrations. It fetched the record for the heartbeats of the entity (F3).
     if (kind === undefined || (kind === 'registered' && this.state.isEdge())) return undefined
+    const calls = kind === 'updated' ? callsChange(change.before, entity.entry) : undefined
     return {
       kind,
       id: entity.entry.id,
@@ -317,6 +319,7 @@ export class StepContext {
       to: entity.shown,
       reason: reasonOf(kind, change),
       ...(kind === 'inactive' ? goodbyeOf(entity) : undefined),
+      ...(calls && { calls }),
       ...(serviceOf(entity.entry) ?? serviceOf(change.before)),
       homeNode: entity.live.home,
       changedAtMs: Math.max(entity.item.timeMs, newestMs(entity.live)),

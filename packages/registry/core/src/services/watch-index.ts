@@ -5,10 +5,13 @@ import {
   type Entry,
   fieldUpdateTimes,
   ID_LABEL,
+  isOfCalls,
   isWatcher,
+  recordIn,
   utf8,
   type Verdict,
 } from '@rollcall/protocol'
+import type { CallsChange } from '../api/events.ts'
 import { instanceKeyOf } from '../api/observed.ts'
 
 /** Copies of members of the profile, which is not always in memory. */
@@ -73,6 +76,20 @@ export class WatchIndex {
   observersAt(key: string | undefined): ReadonlySet<EntityId> {
     return (key === undefined ? undefined : this.#byKey.get(key)) ?? NONE
   }
+}
+
+/** Returns how the verdict on the calls of an entity differs between two of its records, if it does. */
+export const callsChange = (before: Entry | undefined, after: Entry): CallsChange | undefined => {
+  const state = verdictIn(after)?.state
+  const earlier = verdictIn(before)
+  if (state === earlier?.state) return undefined
+  if (state === 'failing' || state === 'readmitted') return state
+  return state === undefined && isOfCalls(earlier) ? 'recovered' : undefined
+}
+
+const verdictIn = (entry: Entry | undefined): Verdict | undefined => {
+  const record = recordIn(entry)
+  return record !== undefined && mayBeMarked(record.bytes) ? record.profile.verdict : undefined
 }
 
 const watchOf = (record: EntityRecord): Watch | undefined => {

@@ -36,7 +36,7 @@ export class Observer {
 
   transition(note: TransitionNote): void {
     const { metrics, log, feed } = this.#init
-    const { kind, id, labels, from, to, reason, homeNode, atMs, isOwn, serviceId, goodbyeReason } = note
+    const { kind, id, labels, from, to, reason, homeNode, atMs, isOwn, serviceId, goodbyeReason, calls } = note
     metrics.count('transitions_total', { from, to, reason })
     log.info(TRANSITIONS[kind], {
       entityName: labels.name,
@@ -51,6 +51,7 @@ export class Observer {
       ...subjectOf(id),
       ...(serviceId === undefined ? {} : { serviceId }),
       ...(goodbyeReason === undefined ? {} : { goodbyeReason }),
+      ...(calls === undefined ? {} : { calls }),
       from,
       to,
       reason,
