@@ -24,7 +24,7 @@ interface Exposable {
 
 const HOST_FORM = /^https?:\/\/([0-9a-f]{32})\.[^/]+(\/.*)$/
 const PATH_FORM = /^https?:\/\/[^/]+\/([^/]+)(\/.*)$/
-/** Clients resolve `../..`, also with `\` or a tab in it. The relayed address would then lead their token to another agent. */
+/** Clients resolve `..`, also with `\` or a tab in it. The relayed address would then lead their token to another agent. */
 const LEAVES_ROOT = /^[^?#]*(?:[\\\s]|\/(?:\.|%2e){2}(?:$|[/?#]))/i
 
 /**
