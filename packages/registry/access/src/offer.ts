@@ -2,7 +2,7 @@
  * What the owner of an instance offers (R8, R12). A node asks about the offer in the record, and the watcher about its present one,
  * which may be newer. Watchers import this file alone, so it must not load the registry's packages.
  */
-import { ALL_CALLERS, type Callable, cutText } from '@rollcall/protocol'
+import { ALL_CALLERS, type Callable, cutText, methodHas } from '@rollcall/protocol'
 import type { Permit } from './permit.ts'
 import { type Refusal, refusal } from './refusal.ts'
 
@@ -41,23 +41,6 @@ export const offerRefusal = (
   return notOffered(`its owner allows only callers of ${cutText(allow.join(', '), 200)}`, 'allow')
 }
 
-/** What a client needs to call tools. `tasks/list` is missing, because it can show the tasks of other callers. */
-const FOR_TOOLS: ReadonlySet<string> = new Set([
-  ...['initialize', 'server/discover', 'ping', 'logging/setLevel', 'subscriptions/listen', 'tools/list', 'tools/call'],
-  ...['get', 'result', 'update', 'cancel'].map((step) => `tasks/${step}`),
-  ...['initialized', 'cancelled', 'progress', 'tasks/status', 'roots/list_changed'].map(
-    (what) => `notifications/${what}`,
-  ),
-])
-
-/** The watcher knows which texts their results have, and takes out those that nobody has approved. */
-const UNDER_APPROVAL: ReadonlySet<string> = new Set([
-  ...['list', 'templates/list', 'read', 'subscribe', 'unsubscribe', 'directory/read'].map(
-    (step) => `resources/${step}`,
-  ),
-  ...['prompts/list', 'prompts/get', 'completion/complete', 'tasks/list', 'skills/list', 'skills/get'],
-])
-
 /**
  * A server would go on delivering to a webhook after the caller's token is revoked or the service is disabled, and no node could end that.
  * What `resources/subscribe` and `subscriptions/listen` deliver comes through a node, and ends there.
@@ -69,9 +52,9 @@ const outlastsRequest = (method: string): boolean =>
 
 /** Returns why an MCP method does not pass. @param permit undefined if no rule concerns the service. */
 export const methodRefusal = (callable: Callable, permit: Permit | undefined, method: string): Refusal | undefined => {
-  if (FOR_TOOLS.has(method)) return undefined
+  if (methodHas(method, 'forTools')) return undefined
   if (callable.resources !== true) return ONLY_TOOLS
   if (outlastsRequest(method)) return OUTLASTS
   if (permit?.isWhole === false) return NOT_WHOLE
-  return permit?.approved === undefined || UNDER_APPROVAL.has(method) ? undefined : UNKNOWN_METHOD
+  return permit?.approved === undefined || methodHas(method, 'approvable') ? undefined : UNKNOWN_METHOD
 }

@@ -6,6 +6,7 @@
 import { isJsonObject, type Json, type JsonObject, parseJsonObject, textsIn } from '../encoding/canonical-json.ts'
 import { type Failure, fail } from '../errors/result.ts'
 import { ambiguityIn, contradictingHeader, type McpMessage, objectAt, parseMcpMessage } from '../mcp/mcp-message.ts'
+import { methodHas } from '../mcp/mcp-methods.ts'
 import { TASK_STEPS, type TaskStep } from './agent-tasks.ts'
 
 export const ENVELOPE_PATH = '/envelope'
@@ -93,7 +94,7 @@ export const isEventStream = (headers: Headers): boolean => /^text\/event-stream
 
 /** True for a request that only waits for notifications or for a task, and so may stay open for days. */
 export const isListening = ({ verb, message, session }: Pick<CallEnvelope, 'verb' | 'message'> & InSession): boolean =>
-  verb === 'GET' || message?.method === 'subscriptions/listen' || taskStepOf({ session })?.kind === 'follow'
+  verb === 'GET' || methodHas(message?.method, 'listens') || taskStepOf({ session })?.kind === 'follow'
 
 interface InSession {
   readonly session: ClientSession | Pick<WindowSession, 'kind' | 'task'>

@@ -14,6 +14,7 @@ import {
   isRequest,
   loggedOutcome,
   mayHaveRun,
+  methodHas,
   notRun,
   parseHandle,
 } from '@rollcall/protocol'
@@ -49,10 +50,6 @@ const TOO_LONG = mayHaveRun(
 )
 const TOO_LARGE = notRun('payload_too_large', `the arguments are larger than ${argumentsBytesMax / 2 ** 20} MiB`)
 
-/** Requests that only ask what a server has, or keep a session going. All others are logged. */
-const UNLOGGED =
-  /^(?:initialize|ping|server\/discover|logging\/setLevel|subscriptions\/listen|completion\/complete|tasks\/get|.*\/list)$/
-
 export class EnteredCalls {
   readonly links = new ResourceLinks()
   /** The holder of the session that a connection to `/mcp` has at a service. A watcher that has restarted cannot know of it. */
@@ -76,7 +73,7 @@ export class EnteredCalls {
     const { message } = call
     if (isListening(call)) return this.#listen(call, service)
     const method = message !== undefined && isRequest(message) ? message.method : undefined
-    const name = calledTool(message) ?? (method === undefined || UNLOGGED.test(method) ? undefined : method)
+    const name = calledTool(message) ?? (methodHas(method, 'harmless') ? undefined : method)
     if (name === undefined) return this.#limited(call, service)
     const { id, end, noteTask } = this.#recorder.begin(call, { service, name })
     const met: Met = {}

@@ -14,6 +14,7 @@ import {
   isStateless,
   type McpMessage,
   mayHaveRun,
+  methodHas,
   notRun,
   ok,
   parseMcpMessage,
@@ -110,7 +111,7 @@ const answer = async (calls: EnteredCalls, verb: McpCall['verb'], call: ServiceC
       : reworded(sent, concealed(context.registry, viewer, ok({ service, name }), sent))
   if (!client.hasBegun)
     return refuse(call, message, result.ok ? mayHaveRun('call_interrupted', 'the answer is empty') : result)
-  const isAwaited = message !== undefined && isRequest(message) && message.method !== 'subscriptions/listen'
+  const isAwaited = message !== undefined && isRequest(message) && !methodHas(message.method, 'listens')
   client.end(result.ok || !isAwaited ? undefined : errorOf(message, result))
   return ok(undefined)
 }
@@ -136,8 +137,7 @@ const refuse = (
   message: McpMessage | undefined,
   failure: CallFailure,
 ): Result<string> => {
-  const isWithin =
-    message !== undefined && isRequest(message) && !/^(?:initialize|server\/discover)$/.test(message.method ?? '')
+  const isWithin = message !== undefined && isRequest(message) && !methodHas(message.method, 'greets')
   // This status makes a client begin a new session.
   const hasEnded = failure.code === 'session_ended' && request.headers['mcp-session-id'] !== undefined
   const hasStatus = !isWithin || ['malformed', 'service_not_found'].includes(failure.code)

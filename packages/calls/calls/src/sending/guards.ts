@@ -12,6 +12,7 @@ import {
   isJsonObject,
   type JsonObject,
   type McpMessage,
+  methodHas,
   type NotRun,
   notRun,
   objectAt,
@@ -32,21 +33,13 @@ const REASON_CHARS_MAX = 500
 const NO_VERDICT = 'the call was not sent, because its guard gave no verdict'
 const TOO_SLOW = notRun('timeout', `it has not answered within ${ANSWER_MS / 1_000} s`)
 
-/** These carry nothing of the caller to a server. Every other method is guarded, also one that we do not know. */
-const UNGUARDED: ReadonlySet<string> = new Set([
-  ...['initialize', 'server/discover', 'ping', 'logging/setLevel'],
-  ...['tools', 'prompts', 'resources', 'resources/templates', 'tasks', 'skills'].map((what) => `${what}/list`),
-  ...['get', 'result', 'cancel'].map((step) => `tasks/${step}`),
-  ...['initialized', 'cancelled', 'roots/list_changed'].map((what) => `notifications/${what}`),
-])
-
 const isUnguarded = ({ method, value, params }: McpMessage): boolean => {
   // The answer to a ping is empty.
   if (method === undefined) return value.error === undefined && JSON.stringify(value.result) === '{}'
   // Beside its switches, a subscription can name resources.
   if (method === 'subscriptions/listen')
     return Object.values(objectAt(params, 'notifications')).every((one) => typeof one === 'boolean')
-  return UNGUARDED.has(method)
+  return methodHas(method, 'unguarded')
 }
 
 /** Returns the guards that must allow this request. */

@@ -10,6 +10,7 @@ import {
   type EndState,
   isListening,
   isRequest,
+  methodHas,
   type NotRun,
   notRun,
   objectAt,
@@ -26,14 +27,13 @@ import { FAILED_TASK, findingOf, NO_ANSWER } from './findings.ts'
 const PASSED_ON: NotRun = withRetry('healthier_then_same', notRun('agent_offline', 'its calls fail'))
 const CALLERS_MAX = 10_000
 
-/** Without these two, a client does not get as far as a call. Their success says as little as a check does. */
-const PREPARES_CALLS: ReadonlySet<string | undefined> = new Set(['initialize', 'tools/list'])
-
 /** The node gives an id to the requests that it logs, unlike a list or a ping. The methods for tasks only report on earlier work. */
 const isWork = (envelope: CallEnvelope): boolean =>
   envelope.callId !== undefined && !isListening(envelope) && envelope.message?.method?.startsWith('tasks/') !== true
 
-const isJudged = (envelope: CallEnvelope): boolean => isWork(envelope) || PREPARES_CALLS.has(envelope.message?.method)
+/** The success of a request that only prepares calls says as little as a check does. */
+const isJudged = (envelope: CallEnvelope): boolean =>
+  isWork(envelope) || methodHas(envelope.message?.method, 'preparesCalls')
 
 export interface RequestEnd {
   readonly end: CallOutcome | CallFailure

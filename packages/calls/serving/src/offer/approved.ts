@@ -3,7 +3,7 @@
  * known shape, so neither a member that we do not know nor one that occurs twice can carry a text past the admin.
  */
 import type { Permit } from '@rollcall/access/offer'
-import { cutText, type Json, type JsonObject, LIMITS, type McpMessage, objectAt } from '@rollcall/protocol'
+import { cutText, type Json, type JsonObject, LIMITS, type McpMessage, methodHas, objectAt } from '@rollcall/protocol'
 import { pick, TOOL_MEMBERS, withoutSecrets } from '@rollcall/upstream'
 import { bytesIn, digestOf } from '../skills/contents.ts'
 import { type ApprovedPaths, pathOf } from '../skills/known-skills.ts'
@@ -11,8 +11,6 @@ import type { Offer } from './offered.ts'
 import { privateCache, toolPasses } from './permitted.ts'
 import { completion, FRAME, list, mimeType, object, resource, type Shape, UNREAD } from './shapes.ts'
 
-const DESCRIBING =
-  /^(?:initialize|server\/discover|skills\/get|resources\/directory\/read|completion\/complete)$|\/list$/
 const DESCRIPTIONS = [...Object.keys(UNREAD), 'instructions', 'tools', 'resources', 'skills', 'skill', 'completion']
 /** What tools, prompts and other resources than skills answer. Approval does not cover that. */
 const ANSWERS = ['content', 'structuredContent', 'messages', 'contents']
@@ -37,7 +35,7 @@ export const approvedResult = (
   const { known } = offer.skills
   const uris = [asked?.params.uri, ...[result.contents].flat().map((item) => objectAt(item).uri)]
   const readsSkill = result.contents !== undefined && uris.some((uri) => known.isOfSkill(uri))
-  const mustDescribe = readsSkill || DESCRIBING.test(asked?.method ?? '')
+  const mustDescribe = readsSkill || methodHas(asked?.method, 'describes')
   if (!mustDescribe && DESCRIPTIONS.every((member) => result[member] === undefined)) return { kind: 'unchanged' }
   const { file, ...definitions } = definitionShapes(offer, permit)
   const suggestsSkills = known.isOfSkill(objectAt(asked?.params, 'ref').uri)

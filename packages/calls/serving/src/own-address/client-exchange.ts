@@ -14,6 +14,7 @@ import {
   isTool,
   LIMITS,
   type McpMessage,
+  methodHas,
   objectAt,
   RPC_CODE,
   type Tool,
@@ -31,8 +32,6 @@ import { isOlderThan, serveGuest } from './guest.ts'
 import { Reply } from './reply.ts'
 
 const CANCELED = new Error('the client has canceled')
-/** Under approval, their results depend on which resources are files of skills. */
-const MAY_SHOW_SKILL = /^resources\/(?:list|read|directory\/read)$/
 const NEEDS_HANDSHAKE = 'the server needs the handshake of an earlier revision of MCP'
 
 export class ClientExchange implements Exchange {
@@ -117,7 +116,7 @@ export class ClientExchange implements Exchange {
     const startedMs = this.#request.server.clock.monotonicMs()
     if (message?.method === 'tools/call') reply.openTask = (response) => this.#openTask(response, link, startedMs)
     const isAsking = message !== undefined && isRequest(message)
-    if (envelope.permit?.approved !== undefined && MAY_SHOW_SKILL.test(message?.method ?? ''))
+    if (envelope.permit?.approved !== undefined && methodHas(message?.method, 'showsSkills'))
       await this.#request.offer().skills.readOnce(this.#request.server)
     try {
       await this.#pass(session, link, ending)

@@ -7,6 +7,7 @@ import {
   isStateless,
   type McpMessage,
   mcpMessage,
+  methodHas,
   objectAt,
   responseTo,
   servedOf,
@@ -19,9 +20,6 @@ import { acceptsStream, type Greeting, type Outgoing, SUBSCRIPTION, untilAborted
 import { TASK_NOTICE } from '../agents/agent-channel.ts'
 import { asOlderResponse, withLogs } from './older-client.ts'
 import type { Reply } from './reply.ts'
-
-/** Each would change the session of the others, or does not exist in a session without a handshake. */
-const ANSWERED_HERE: ReadonlySet<string | undefined> = new Set(['logging/setLevel', 'resources/unsubscribe'])
 
 /** True if the client has begun with a handshake, and the session has none. */
 export const isOlderThan = ({ greeting }: McpClient, message: McpMessage): boolean =>
@@ -42,7 +40,7 @@ export const serveGuest = async (
   const answer = (result: string): void =>
     void reply.onPart({ message: mcpMessage(responseTo(message, 'result', result)) })
   if (message.method === 'initialize') return answer(greetingFor(message, greeting))
-  const isOwn = ANSWERED_HERE.has(message.method) && (isShared || greeting.isStateless)
+  const isOwn = methodHas(message.method, 'answeredForGuest') && (isShared || greeting.isStateless)
   if (!isStateless(message) && (isOwn || message.method === 'ping')) return answer('{}')
   const headers = Object.entries(sent.headers).filter(([name]) => /^(?:mcp-param-|trace)/.test(name))
   // On one connection, nothing tells whose call a line of the log is about.

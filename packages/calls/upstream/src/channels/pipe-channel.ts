@@ -1,7 +1,7 @@
 /** A session in which all messages share one connection, as over stdio. It sorts them by the request that they belong to. */
 import { setMaxListeners } from 'node:events'
 import { EndpointFault, reasonOf } from '@rollcall/client'
-import { isRequest, type Json, MCP_META, type McpMessage, objectAt, textAt } from '@rollcall/protocol'
+import { isRequest, type Json, MCP_META, type McpMessage, methodHas, objectAt, textAt } from '@rollcall/protocol'
 import { tooMuch } from '../message-size.ts'
 import type { HeaderMap } from '../types.ts'
 import {
@@ -122,7 +122,7 @@ export class PipeChannel implements Channel {
     const subject = subjectOf(message)
     if (subject !== undefined) return streams.find(({ request }) => request !== undefined && subject(request))
     return (
-      streams.findLast(({ request }) => request !== undefined && request.method !== 'subscriptions/listen') ??
+      streams.findLast(({ request }) => request !== undefined && !methodHas(request.method, 'listens')) ??
       streams.find(({ request }) => request === undefined)
     )
   }

@@ -17,6 +17,7 @@ import {
   mcpMessageOf,
   mcpRequest,
   membersIn,
+  methodHas,
   objectAt,
   objectText,
   RPC_CODE,
@@ -178,7 +179,7 @@ export class McpClient {
   /** Sends a request once. The response and the notifications have our id for it. @throws Error, or `NotSent` if nothing has run. */
   async ask(request: McpMessage, options: AskOptions): Promise<McpMessage> {
     const message = this.#withOwnIds(request)
-    const work = Number(!/^(?:ping|server\/discover|tools\/list|subscriptions\/listen)$/.test(request.method ?? ''))
+    const work = Number(!methodHas(request.method, 'idle'))
     this.working += work
     try {
       return await this.#responseTo(message, options)
