@@ -1,7 +1,7 @@
 /** What the team of a callable service asks its watchers (R16). */
 import { isOffered } from '@rollcall/access'
 import { type DiagnosisJson, DiagnosisSchema, type RestartJson, RestartSchema } from '@rollcall/answers'
-import { ANONYMOUS, allows, type EntityView, healthIn, isRouted, scopeDenial, titleOf, writesFor } from '@rollcall/core'
+import { ANONYMOUS, adminOrTeamDenial, type EntityView, healthIn, isRouted, scopeDenial, titleOf } from '@rollcall/core'
 import { field, inBody, loggedCaller } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
@@ -48,11 +48,9 @@ const askWatchers = async (
   const found = registry.catalog.find(name.trim())
   if (!found.ok) return found
   const service = titleOf(found.value)
-  if (!allows(principal, 'admin') && !writesFor(principal, found.value.developerId))
-    return fail(
-      'forbidden',
-      `this needs a token of the team of ${service} with the scope register, or that of an admin`,
-    )
+  const team = { id: found.value.developerId, title: `the team of ${service}`, hasTokens: true }
+  if (adminOrTeamDenial(principal, team) !== undefined)
+    return fail('forbidden', `this needs a token of ${team.title} with the scope register, or that of an admin`)
   const offered = registry.catalog.entities(found.value.id).filter((entity) => isOffered(registry, entity))
   if (offered.length === 0)
     return fail(

@@ -1,7 +1,7 @@
 /** `/v1/alerts`: deliveries, mutes and test messages. */
 
 import { AlertsSchema, DeliverySchema, MuteSchema } from '@rollcall/answers'
-import { allows, writesFor } from '@rollcall/core'
+import { adminOrTeamDenial, allows } from '@rollcall/core'
 import { field, inBody, inPath, inQuery, invalidField, loggedCaller, requestContext, warn } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import { fail, foldText, ok, parseDeveloperId, parseServiceId, quoteText, type Result } from '@rollcall/protocol'
@@ -32,11 +32,9 @@ const onBehalf = async <T>(
 ): Promise<Result<T>> => {
   const { principal } = request
   const team = service?.developerId
-  if (!allows(principal, 'admin') && !writesFor(principal, team))
-    return fail('forbidden', `the token lacks the scope admin, and is not one of the team of ${name}`, {
-      scope: 'admin',
-      or_team: registry.cluster.teams.get(team) !== undefined,
-    })
+  const hasTokens = registry.cluster.teams.get(team) !== undefined
+  const denial = adminOrTeamDenial(principal, { id: team, title: `the team of ${name}`, hasTokens })
+  if (denial !== undefined) return denial
   if (!allows(principal, 'admin') && alerts.mutes().some(({ serviceId, isOfAdmin }) => serviceId === id && isOfAdmin))
     return fail('forbidden', `an admin has muted ${name}, so only an admin can change that`, { scope: 'admin' })
   const result = await work()

@@ -1,5 +1,5 @@
 /** Turns what a team or an admin asks for into changes of rules, and refuses what they may not change (Q6). */
-import { allows, isOperator, type Principal, writesFor } from '@rollcall/core'
+import { adminOrTeamDenial, allows, isOperator, type Principal } from '@rollcall/core'
 import {
   ALL_CALLERS,
   ALL_TOOLS,
@@ -49,12 +49,9 @@ const LOCAL_TOKEN = fail(
 /** @param team undefined for what only an admin may change. */
 export const changerDenial = ({ cluster }: Snapshot, caller: Principal, team?: string): Failure | undefined => {
   if (caller.isLocal) return LOCAL_TOKEN
-  if (isOperator(caller) || cluster.teams.list().some(({ id, name }) => name === team && writesFor(caller, id)))
-    return undefined
-  return fail('forbidden', `the token lacks the scope admin${team ? `, and is not one of the team ${team}` : ''}`, {
-    scope: 'admin',
-    or_team: Boolean(team),
-  })
+  if (isOperator(caller)) return undefined
+  const id = cluster.teams.list().find(({ name }) => name === team)?.id
+  return adminOrTeamDenial(caller, team ? { id, title: `the team ${team}`, hasTokens: true } : undefined)
 }
 
 /** The kind of rule that each action changes. */

@@ -69,3 +69,20 @@ export const scopeDenial = (principal: Principal, scope: Scope, why: string): Fa
   const held = principal.scopes.join(', ') || 'none'
   return fail('forbidden', `the token lacks the scope ${scope}; it has: ${held}`, { scope })
 }
+
+export interface OwningTeam {
+  readonly id: DeveloperId | undefined
+  /** As a message names it, such as `the team payments`. */
+  readonly title: string
+  /** A token of it can be made, so a client may advise one. */
+  readonly hasTokens: boolean
+}
+
+/** Returns the failure for a caller that is no admin, and may not change what this team owns. Without a team, only an admin passes. */
+export const adminOrTeamDenial = (principal: Principal, team: OwningTeam | undefined): Failure | undefined => {
+  if (allows(principal, 'admin') || writesFor(principal, team?.id)) return undefined
+  return fail('forbidden', `the token lacks the scope admin${team ? `, and is not one of ${team.title}` : ''}`, {
+    scope: 'admin',
+    or_team: team?.hasTokens === true,
+  })
+}
