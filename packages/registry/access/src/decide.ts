@@ -2,28 +2,23 @@
  * The one place that decides whether a caller may do something at an instance (R2, R8, Q4). Calls, the relay, lists, search and
  * `rollcall can` all ask here, so they cannot disagree. A request passes only if the token, the rules and the owner's offer all let it.
  */
-import { allows, type CatalogService, type EntityView, type Principal, scopeDenial } from '@rollcall/core'
+import { allows, type EntityView, type Principal, scopeDenial } from '@rollcall/core'
 import {
   ALL_CALLERS,
   type Callable,
   exposedPathOf,
-  fail,
-  isSameService,
   matchesPattern,
   mayCall,
-  ok,
-  plainName,
-  type Result,
   selectedIn,
   spelling,
 } from '@rollcall/protocol'
 import { definitionsOf, fingerprintAt, fingerprintsOf } from './definitions.ts'
 import { methodRefusal, NOT_CALLABLE, offerRefusal } from './offer.ts'
 import { Permit } from './permit.ts'
-import { type Policy, policyAt, spellingsOf } from './policy.ts'
+import { type Policy, policyAt } from './policy.ts'
 import type { Refusal } from './refusal.ts'
 import * as words from './refusal-words.ts'
-import { type Snapshot, scopeOf, teamsOf } from './snapshot.ts'
+import { type Snapshot, teamsOf } from './snapshot.ts'
 import { isOfOtherWatcher } from './watchers.ts'
 
 export type Request =
@@ -280,16 +275,4 @@ const decideQuestion = (
     offerRefusal(callable, tool, teamsOf(snapshot, node)) ??
     UNLIMITED
   )
-}
-
-/** Every member of a team can remove its service, and bind the name to an instance of another one, which lacks its rules. */
-export const unlessRebound = (snapshot: Snapshot, asked: string, service: CatalogService): Result<CatalogService> => {
-  if (snapshot.rules.size === 0) return ok(service)
-  const scope = scopeOf(snapshot, service)
-  const name = plainName(asked.slice(asked.lastIndexOf('/') + 1))
-  if (scope.team === '' || name === '' || isSameService(scope, { ...scope, service: name })) return ok(service)
-  const spellings = spellingsOf(snapshot, { team: scope.team, service: name })
-  const hasRules = spellings.flatMap((one) => snapshot.rules.of(one)).some(({ kind }) => kind !== 'approved')
-  if (!hasRules) return ok(service)
-  return fail('forbidden', `${scope.team}/${name} has rules, but this name now leads to another service`)
 }

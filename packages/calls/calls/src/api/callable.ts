@@ -1,5 +1,14 @@
 /** `GET /v1/callable`: tells a program when services become callable for it, and when they stop. */
-import { decide, decisionAmong, isOffered, mayKnow, scopeRefusal, USE, type Viewer } from '@rollcall/access'
+import {
+  decide,
+  decisionAmong,
+  isOffered,
+  lookUpService,
+  mayKnow,
+  scopeRefusal,
+  USE,
+  type Viewer,
+} from '@rollcall/access'
 import { commaSeparated, field, inQuery, invalidField } from '@rollcall/http'
 import { type Route, route } from '@rollcall/module'
 import { ok, SELECTION_LIMITS } from '@rollcall/protocol'
@@ -23,9 +32,10 @@ const SERVICES = field.convert(
 /** Returns undefined if a call of this caller could pass now. */
 const whyNot = (callability: Callability, viewer: Viewer, name: string): string | undefined => {
   const { registry } = callability
-  const found = registry.catalog.find(name)
-  if (!found.ok || !mayKnow(registry, viewer, found.value))
-    return found.ok || viewer.sees === 'usable' ? 'no service that you may use now has this name' : found.message
+  const { found, leadsTo } = lookUpService(registry, name)
+  const isConcealed = leadsTo === undefined ? viewer.sees === 'usable' : !mayKnow(registry, viewer, leadsTo)
+  if (isConcealed) return 'no service that you may use now has this name'
+  if (!found.ok) return found.message
   const offered = registry.catalog.entities(found.value.id).filter((entity) => isOffered(registry, entity))
   const decisions = offered.map((entity) => decide(registry, viewer.caller, entity, USE))
   const decision = decisionAmong(decisions)

@@ -1,5 +1,5 @@
 /** The entrance for `call_tool` and the API: makes an MCP request of the id of a tool, and adds advice to its answer. */
-import { concealed, type NamedTool, scopeRefusal, toolOrUse, type Viewer } from '@rollcall/access'
+import { concealed, lookUpTool, type NamedTool, scopeRefusal, toolOrUse, type Viewer } from '@rollcall/access'
 import { type CatalogService, titleOf } from '@rollcall/core'
 import { namesakeWarning } from '@rollcall/module'
 import {
@@ -19,7 +19,7 @@ import type { CallsHost } from '../host.ts'
 import { asksForLogin } from '../logins/links.ts'
 import type { Caller, OnFrame, ToolCall, ToolResult } from '../requests/request.ts'
 import { inOrderFor, instancesOf, withSince } from '../services/route-call.ts'
-import { lackOfTool, parseToolId, providersOf, toolsOf, withSkill } from '../services/tool-id.ts'
+import { lackOfTool, providersOf, toolsOf, withSkill } from '../services/tool-id.ts'
 import type { EnteredCalls } from './entered-calls.ts'
 import { linkAtPeers, tellHolder } from './peers.ts'
 import { linkKey } from './resource-links.ts'
@@ -38,7 +38,7 @@ export class ToolCalls {
   async call(call: ToolCall): Promise<Attempt<ToolResult>> {
     const { registry } = this.#host
     const id = call.task === undefined ? call.id : withSkill(registry, call)
-    const parsed = parseToolId(registry, id)
+    const parsed = lookUpTool(registry, id)
     const named = parsed.ok ? parsed : (lackOfTool(registry, call) ?? parsed)
     if (!named.ok) return beforeSending(concealed(registry, call, named, this.#refuse(call, named)))
     const { service, name } = named.value

@@ -1,5 +1,5 @@
 /** `/mcp/TEAM/NAME`: the own address of a callable service, at which an editor speaks with the server itself (R12). */
-import { concealed, mayKnow, scopeRefusal, unlessRebound } from '@rollcall/access'
+import { concealed, lookUpService, mayKnow, scopeRefusal } from '@rollcall/access'
 import { bodyText, field, type Input, inPath, jsonAnswer, retryAfterSeconds } from '@rollcall/http'
 import { type Call, type Route, route } from '@rollcall/module'
 import {
@@ -83,22 +83,22 @@ const answer = async (calls: EnteredCalls, verb: McpCall['verb'], call: ServiceC
   const headers = carriedRequestHeaders(request.headers)
   const unclear = verb === 'POST' && message === undefined ? NO_MESSAGE : unclearRequest({ message, headers })
   if (unclear !== undefined) return refuse(call, message, beforeSending(unclear))
-  const [service] = context.registry.catalog.resolve({ handle: params.team.toLowerCase(), name: params.name }).services
+  const { found, leadsTo } = lookUpService(context.registry, { handle: params.team.toLowerCase(), name: params.name })
   const title = `${params.team}/${params.name}`
   const viewer = modelOf(call)
   const trace = traceIn(message?.params._meta) ?? traceIn(request.headers)
   const client = new ClientAnswer(reply)
   const [name, asker] = [calledTool(message), { ...viewer, trace, address, requestId, signal: client.left }]
-  if (service === undefined || !mayKnow(context.registry, viewer, service)) {
-    if (service && name !== undefined) calls.logConcealed(asker, { service, name })
+  if (leadsTo === undefined || !mayKnow(context.registry, viewer, leadsTo)) {
+    if (leadsTo && name !== undefined) calls.logConcealed(asker, { service: leadsTo, name })
     const words =
       viewer.sees === 'usable'
         ? `no service that you may use now has the name ${quoteText(title)}`
         : `no service has the name ${quoteText(title)}; \`rollcall ls\` shows the names`
     return refuse(call, message, notRun('service_not_found', words))
   }
-  const reached = unlessRebound(context.registry, params.name, service)
-  if (!reached.ok) return refuse(call, message, beforeSending(reached))
+  if (!found.ok) return refuse(call, message, beforeSending(found))
+  const service = found.value
   const window = request.headers[WINDOW_HEADER]?.toString().slice(0, WINDOW_CHARS_MAX)
   const session = { kind: 'client', id: request.headers['mcp-session-id']?.toString(), window } as const
   const sent = await calls.send(

@@ -5,9 +5,9 @@ import {
   isOfBystander,
   isOffered,
   isOfOtherWatcher,
+  lookUpService,
   policyAt,
   USE,
-  unlessRebound,
   type Viewer,
 } from '@rollcall/access'
 import type { ConnectingJson, ConnectionJson } from '@rollcall/answers'
@@ -188,18 +188,16 @@ export class Connections {
     name: string,
   ): Promise<Result<{ service: CatalogService; seen: readonly Seen[] }>> {
     const { registry } = this.#host
-    const named = registry.catalog.find(name)
-    const found = named.ok ? unlessRebound(registry, name, named.value) : named
-    const seen = found.ok && named.ok ? await this.#askAll(caller, named.value, 'show') : []
+    const { found } = lookUpService(registry, name)
+    const seen = found.ok ? await this.#askAll(caller, found.value, 'show') : []
     if (sees === 'usable' && !this.#concerns(caller, seen))
       return fail(
         'service_not_found',
         `no service that you may use has the name ${quoteText(name)} and asks for a login`,
       )
-    if (!named.ok) return named
     if (!found.ok) return found
-    if (seen.length > 0) return ok({ service: named.value, seen })
-    return fail('validation_failed', `${titleOf(named.value)} asks for no login and no key`)
+    if (seen.length > 0) return ok({ service: found.value, seen })
+    return fail('validation_failed', `${titleOf(found.value)} asks for no login and no key`)
   }
 
   #concerns(caller: Principal, seen: readonly Seen[]): boolean {

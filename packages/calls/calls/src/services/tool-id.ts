@@ -1,6 +1,6 @@
 /** The id of a tool, `TEAM/SERVICE:TOOL`, and the instances that have that tool. */
 
-import { decide, isShown, type NamedTool, splitToolId, toolOrUse, unlessRebound, type Viewer } from '@rollcall/access'
+import { decide, isShown, type NamedTool, toolOrUse, type Viewer } from '@rollcall/access'
 import type { Principal } from '@rollcall/core'
 import { type CatalogService, type EntityView, healthIn, isRouted, type Registry, titleOf } from '@rollcall/core'
 import type { Failure } from '@rollcall/protocol'
@@ -37,13 +37,6 @@ export const prefixOf = ({ catalog }: Registry, service: CatalogService): string
 
 export const idOfTool = (registry: Registry, { service, name }: NamedTool): string =>
   `${prefixOf(registry, service)}:${name}`
-
-export const parseToolId = (registry: Registry, id: string): Result<NamedTool> => {
-  const named = splitToolId(registry, id)
-  if (!named.ok) return named
-  const reached = unlessRebound(registry, id.slice(0, -named.value.name.length - 1), named.value.service)
-  return reached.ok ? named : reached
-}
 
 /** By the hash of their content, so none can be out of date. */
 const parsed = new LruMap<string, { readonly chars: number; readonly byName: ReadonlyMap<string, Tool> }>(

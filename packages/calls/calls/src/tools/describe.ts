@@ -1,15 +1,15 @@
-import { concealed, isShown, isTextShown, toolOrUse, type Viewer } from '@rollcall/access'
+import { concealed, isShown, isTextShown, lookUpTool, toolOrUse, type Viewer } from '@rollcall/access'
 import { routable, titleOf } from '@rollcall/core'
 import { safeUrl } from '@rollcall/http'
 import { isReadOnly, type JsonObject, ok, type Result } from '@rollcall/protocol'
 import type { Callability } from '../callability/callability.ts'
 import { inOrderFor } from '../services/route-call.ts'
-import { idOfTool, parseToolId, providersOf } from '../services/tool-id.ts'
+import { idOfTool, providersOf } from '../services/tool-id.ts'
 
 /** Returns the definition at the instance that this caller would reach, or else the address of the server. */
 export const describeTool = (callability: Callability, id: string, viewer: Viewer): Result<JsonObject> => {
   const [{ registry }, { caller }] = [callability, viewer]
-  const named = parseToolId(registry, id)
+  const named = lookUpTool(registry, id)
   const providers = named.ok ? providersOf(registry, named.value, viewer) : named
   if (!named.ok || !providers.ok) return concealed(registry, viewer, named, providers)
   const { service, name } = named.value

@@ -23,6 +23,7 @@ await watch(['ledger', 'books'].map((name) => ({ name, url: ledger.url, callable
 for (const name of ['ledger', 'books']) await callable(`${name}:refund`)
 const asTeam = { token: payments }
 const asAdmin = { token: await cluster.mint('--scope admin') }
+const REBOUND = /payments\/former has rules, but this name now leads to another service/
 const TEAMS = '[teams.payments]\n[teams.support]\n'
 const LEDGER = '[services."payments/ledger"]\n'
 
@@ -222,5 +223,25 @@ test('a name with rules does not lead to another service at the relay, and the c
   await developer.bindName({ entityId: other.id, name: 'former' })
   const { url } = await accountAt(a.url, support).ask('GET', '/v1/relay')
   const answer = await fetch(`${url}/payments/former/mcp`, { method: 'POST', headers: bearer(support), body: '{}' })
-  assert.match(await answer.text(), /payments\/former has rules, but this name now leads to another service/)
+  assert.match(await answer.text(), REBOUND)
+})
+
+test('no spelling of that name leads to a tool of the other service', async () => {
+  for (const name of ['payments/former', 'former.payments.zynd']) {
+    const body = JSON.stringify({ id: `${name}:refund`, arguments: {} })
+    const headers = { authorization: `Bearer ${support}`, 'content-type': 'application/json' }
+    const answer = await fetch(`${a.url}/v1/calls`, { method: 'POST', headers, body })
+    assert.match(await answer.text(), REBOUND, name)
+  }
+})
+
+test('a program that waits for that name is told why no call passes', async () => {
+  const headers = { authorization: `Bearer ${support}` }
+  const answer = await fetch(`${a.url}/v1/callable?services=payments/former`, { headers })
+  let text = ''
+  for await (const piece of answer.body.pipeThrough(new TextDecoderStream())) {
+    text += piece
+    if (text.includes('}')) break
+  }
+  assert.match(text, REBOUND)
 })

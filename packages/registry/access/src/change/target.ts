@@ -13,7 +13,7 @@ import {
   type Result,
   type RuleScope,
 } from '@rollcall/protocol'
-import { fingerprintsOf } from '../definitions.ts'
+import { splitToolId } from '../look-up.ts'
 import { type Snapshot, scopeOf } from '../snapshot.ts'
 
 export interface Target extends RuleScope {
@@ -21,33 +21,6 @@ export interface Target extends RuleScope {
   readonly tools: string
   /** Undefined if no service has this name now, and for a whole team. */
   readonly found: CatalogService | undefined
-}
-
-export interface NamedTool {
-  readonly service: CatalogService
-  readonly name: string
-}
-
-const COLONS_MAX = 8
-
-/** Both names can have colons, so it prefers the division at which the service has the tool. */
-export const splitToolId = ({ catalog }: Snapshot, id: string): Result<NamedTool> => {
-  const readings = [...id.matchAll(/:/g)].slice(0, COLONS_MAX).map(({ index }): Result<NamedTool> => {
-    const found = catalog.find(id.slice(0, index).trim())
-    return found.ok ? ok({ service: found.value, name: id.slice(index + 1) }) : found
-  })
-  const known = readings.filter((one) => one.ok)
-  const exists = ({ service, name }: NamedTool): boolean =>
-    catalog.entities(service.id).some((entity) => fingerprintsOf(entity).has(name))
-  return (
-    (known.length > 1 ? known.find((one) => exists(one.value)) : undefined) ??
-    known[0] ??
-    readings[0] ??
-    fail(
-      'validation_failed',
-      `invalid id ${quoteText(id)}: expected SERVICE:TOOL, such as payments/ledger:list_invoices`,
-    )
-  )
 }
 
 export const parseTarget = (snapshot: Snapshot, given: string): Result<Target> => {

@@ -1,6 +1,6 @@
 /** Chooses the entity that a call goes to, among those that allow the caller (R2, R7). Needs a full node. */
 
-import { decide, decisionAmong, NOT_EXPOSED, notRelayed, policyAt, RELAY, unlessRebound } from '@rollcall/access'
+import { decide, decisionAmong, lookUpService, NOT_EXPOSED, notRelayed, policyAt, RELAY } from '@rollcall/access'
 import { type EntityView, isRouted, type Principal, type Registry } from '@rollcall/core'
 import { isoTime } from '@rollcall/http'
 import type { DeveloperId, RuleScope } from '@rollcall/protocol'
@@ -92,8 +92,7 @@ export const locator =
       const isHidden = !mayRead && (decision.reason === 'not_allowed' || decision.reason === 'not_selected')
       return { ...asFailure(isHidden ? notRelayed(principal) : decision), called, refusal: decision.reason }
     }
-    const service = 'handle' in target && entities[0] && registry.catalog.of(entities[0].id)
-    const reached = service && unlessRebound(registry, target.name, service)
+    const reached = 'handle' in target && entities.length > 0 && lookUpService(registry, target).found
     if (reached && !reached.ok) return { ...reached, called, refusal: 'not_allowed' }
     const allowed = entities.filter((_, at) => decisions[at]?.ok)
     // The tunnel of an instance that was taken out of routing may still be open.
