@@ -3,8 +3,7 @@ import type { CatalogService, FullName } from '@rollcall/core'
 import { type Failure, fail, isSameService, ok, parseFqan, plainName, quoteText, type Result } from '@rollcall/protocol'
 import { fingerprintsOf } from './definitions.ts'
 import { spellingsOf } from './policy.ts'
-import type { Snapshot } from './snapshot.ts'
-import { scopeOf } from './snapshot.ts'
+import { type Snapshot, scopeOf } from './snapshot.ts'
 
 export interface LookedUp {
   readonly found: Result<CatalogService>

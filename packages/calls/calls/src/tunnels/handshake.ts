@@ -1,4 +1,3 @@
-import type { RelayAddress } from '@rollcall/protocol'
 import {
   base64Url,
   callTunnelId,
@@ -13,6 +12,7 @@ import {
   parseJsonObject,
   parseKey,
   parseSignature,
+  type RelayAddress,
   type Result,
   relayRootOf,
   tunnelProofBytes,

@@ -15,8 +15,7 @@ import {
   socketStream,
 } from '@rollcall/tunnel'
 import { type WebSocket, WebSocketServer } from 'ws'
-import type { TunnelsInit } from './handshake.ts'
-import { handshake } from './handshake.ts'
+import { handshake, type TunnelsInit } from './handshake.ts'
 
 /** An agent that moves has two tunnels for a moment, and one that lost its network leaves dead ones behind. */
 const PER_ENTITY_MAX = 4
