@@ -7,6 +7,7 @@ import {
   isStateless,
   type McpMessage,
   mayHaveRun,
+  methodHas,
   notRun,
   objectAt,
   ok,
@@ -18,9 +19,6 @@ import type { Nodes, Outgoing } from './nodes.ts'
 /** Writes a message to the editor. The promise waits for one that reads slowly. */
 export type ToEditor = (text: string) => Promise<void>
 
-/** Requests that only ask what a server has. Any other may change something, so it is sent at most once. */
-const REPEATABLE =
-  /^(?:initialize|ping|server\/discover|logging\/setLevel|subscriptions\/listen|completion\/complete|tasks\/get|.*\/list)$/
 const RETRY_MS = { first: 100, max: 30_000 }
 /** Of tries in a row to get the rest of an answer that bring nothing new. */
 const RESUMES_MAX = 5
@@ -56,7 +54,8 @@ export class Session {
   ): Promise<Attempt<McpMessage>> {
     const answer = new Answer(toEditor)
     this.#hasAskedWithoutHandshake ||= isStateless(request)
-    const isRepeatable = REPEATABLE.test(request.method ?? '')
+    // Any other request may change something, so it is sent at most once.
+    const isRepeatable = methodHas(request.method, 'harmless')
     const sent = await this.#send({ verb: 'POST', message: request, headers, isRepeatable, signal }, answer)
     if (isLoss(sent, answer)) return notRun('session_ended', this.loss ?? '')
     const response = answer.response ?? (await this.#resume(answer, signal))
