@@ -11,7 +11,7 @@
 /** Folders whose tests drive whole nodes or real processes, and mostly wait for them. */
 const PROCESS_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/[^/]+\/test\/nodes)\//
 /** Folders whose tests run whole clusters in memory. They replace the timers and the network of their process. */
-const MEMORY_TESTS = /^packages\/[^/]+\/[^/]+\/test\/memory\//
+const MEMORY_TESTS = /^(?:test\/[^/]+|packages\/[^/]+\/[^/]+\/test)\/memory\//
 /** Tests that only compute, so that a lack of CPU time cannot fail them. */
 const PURE_TESTS = /^packages\/[^/]+\/((access|core|protocol|runtime|search|simulator)\/|calls\/test\/histories)/
 

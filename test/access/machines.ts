@@ -14,9 +14,11 @@ export class Machines {
   readonly folder
   readonly all = []
   #keys = 0
+  #startNode
 
-  constructor(folder = mkdtempSync(join(tmpdir(), 'rollcall-machines-'))) {
+  constructor(folder = mkdtempSync(join(tmpdir(), 'rollcall-machines-')), start = startNode) {
     this.folder = folder
+    this.#startNode = start
   }
 
   /** @param key the folder of the cluster key that invites it. */
@@ -30,7 +32,7 @@ export class Machines {
       // As in the environment of a service, the invitation is there at every start.
       start: async (...more) => {
         const { config } = loadConfig({ name, data, http, mesh, set: withOpenAccess([...set, ...more]) }, {})
-        machine.node = await startNode(config, { invitation: invitation && parseInvitation(invitation).value })
+        machine.node = await this.#startNode(config, { invitation: invitation && parseInvitation(invitation).value })
         return machine
       },
       stop: async () => {

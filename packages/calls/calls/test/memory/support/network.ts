@@ -7,7 +7,8 @@ const ADDRESS = '127.0.0.1'
 /** By port. */
 const servers = new Map()
 const ports = new WeakMap()
-let lastPort = 20_000
+/** As on Linux, and so above the ports that `freePort` hands out. */
+let lastPort = 32_768
 
 const errorOf = (code, message) => Object.assign(new Error(message), { code })
 
@@ -78,6 +79,10 @@ Object.assign(net, { connect, createConnection: connect })
 Object.assign(net.Server.prototype, {
   listen(target, ...rest) {
     const port = portIn(target) || ++lastPort
+    if (servers.has(port)) {
+      process.nextTick(() => this.emit('error', errorOf('EADDRINUSE', `listen EADDRINUSE ${ADDRESS}:${port}`)))
+      return this
+    }
     servers.set(port, this)
     ports.set(this, port)
     if (typeof rest.at(-1) === 'function') this.once('listening', rest.at(-1))

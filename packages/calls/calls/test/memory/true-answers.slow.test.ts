@@ -5,6 +5,7 @@ import { RollcallClient } from '@rollcall/client'
 import { SingleNodeAgent } from '../../../../../test/e2e/support/beating.ts'
 import { ZyndAgent } from '../../../../../test/e2e/support/zynd-agent.ts'
 import { company, eventually } from './support/company.ts'
+import { pass } from './support/time.ts'
 
 const { cluster, a, b, watch, byHand, callable, listed, atEnd } = await company([])
 const admin = await cluster.mint('--scope admin')
@@ -65,8 +66,11 @@ test('A3: the record of an approval leads to each of 30 definitions, at another 
   assert.match((await command('service approve books --yes')).stdout, /approved 3\d definitions/)
   await eventually('the approval', async () => /nothing waits/.test((await command('service approval', b)).stdout))
   await cluster.stop(a)
-  for (let version = 0; version < 12; version++)
+  for (let version = 0; version < 12; version++) {
+    // Each update needs a later time than the one before.
+    await pass(1)
     await client.update(agent.id, { tools: toolsOf(`Version ${version}.`) })
+  }
   const { stdout } = await command('audit log --service books', b)
   assert.equal(new Set(stdout.match(/reconcile_account_\d+/g)).size, 30)
   const shown = await command(`tools books --json --hash ${/version (\w+):/.exec(stdout)[1]}`, b)

@@ -1,11 +1,11 @@
 /** A token is revoked at one node and replaced at the other, while neither hears of the other. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { clusterTokenId as idOf } from '../../packages/command/cluster/src/tokens/cluster-tokens.ts'
-import { Machines } from './machines.ts'
-import { eventually, statusAt } from './policy-support.ts'
+import { clusterTokenId as idOf } from '../../../packages/command/cluster/src/tokens/cluster-tokens.ts'
+import { eventually, statusAt } from '../policy-support.ts'
+import { machinesInMemory } from './clusters.ts'
 
-const machines = new Machines()
+const machines = machinesInMemory()
 after(() => machines.clear())
 const a = await machines.add('a', undefined, ['access.read=token'])
 await a.ready()

@@ -9,7 +9,7 @@ import { DeveloperClient } from '@rollcall/client'
 import { formatPolicySettings, OPEN_SETTINGS, signDecision } from '@rollcall/protocol'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import { WebSocket } from 'ws'
-import { startAgentServer } from '../../packages/calls/calls/test/nodes/relay/support/agent-server.ts'
+import { startAgentServer } from '../../../packages/calls/calls/test/nodes/relay/support/agent-server.ts'
 import {
   developerProofJson,
   expose,
@@ -17,10 +17,10 @@ import {
   RELAY,
   reachable,
   relayOf,
-} from '../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
-import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
-import { LocalCluster } from './local-cluster.ts'
-import { CLOSED, eventually, operatorOf, statusAt } from './policy-support.ts'
+} from '../../../packages/calls/calls/test/nodes/relay/support/exposed.ts'
+import { ZyndAgent } from '../../e2e/support/zynd-agent.ts'
+import { CLOSED, eventually, operatorOf, statusAt } from '../policy-support.ts'
+import { clusterInMemory } from './clusters.ts'
 
 const pair = await generateKeyPair('ES256')
 const [keys, fetched] = [JSON.stringify({ keys: [await exportJWK(pair.publicKey)] }), []]
@@ -38,7 +38,7 @@ const loginOf = (groups) =>
     .sign(pair.privateKey)
 const [staff, platform, former] = await Promise.all(['staff', 'platform', 'former'].map(loginOf))
 
-const cluster = new LocalCluster()
+const cluster = clusterInMemory()
 after(() => cluster.clear().then(() => provider.close().closeAllConnections()))
 const tokenFile = join(cluster.folder, 'provider.token')
 writeFileSync(tokenFile, 'secret-of-b')

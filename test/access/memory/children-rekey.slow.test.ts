@@ -1,10 +1,10 @@
 /** What becomes of children when the cluster key is replaced. The tests build on each other. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { Machines } from './machines.ts'
-import { eventually, statusAt } from './policy-support.ts'
+import { eventually, statusAt } from '../policy-support.ts'
+import { machinesInMemory } from './clusters.ts'
 
-const machines = new Machines()
+const machines = machinesInMemory()
 after(() => machines.clear())
 const a = await machines.add('a')
 const b = await machines.add('b', a.data)

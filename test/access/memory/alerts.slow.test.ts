@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { startInstance } from '@rollcall/client/node'
-import { clusterTokenId } from '../../packages/command/cluster/src/tokens/cluster-tokens.ts'
-import { until } from '../e2e/support/wait.ts'
-import { LocalCluster } from './local-cluster.ts'
+import { clusterTokenId } from '../../../packages/command/cluster/src/tokens/cluster-tokens.ts'
+import { until } from '../../e2e/support/wait.ts'
+import { clusterInMemory } from './clusters.ts'
 
 test("a team sees nothing of an admin's token, and can neither end nor replace an admin's mute", async (t) => {
-  const cluster = new LocalCluster()
+  const cluster = clusterInMemory()
   const receiver = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
   await once(receiver, 'listening')
   const node = await cluster.start('a', [`alerts.webhook_url=http://127.0.0.1:${receiver.address().port}`])

@@ -5,17 +5,17 @@ import { DeveloperClient, developerProof, RollcallClient } from '@rollcall/clien
 import { Tunnel } from '@rollcall/client/node'
 import { DEFAULT_ACCESS } from '@rollcall/testkit'
 import { watch } from '@rollcall/watcher'
-import { httpWorkshop } from '../../packages/calls/calls/test/nodes/support/servers.ts'
-import { freePort } from '../e2e/support/free-port.ts'
-import { until } from '../e2e/support/wait.ts'
-import { ZyndAgent } from '../e2e/support/zynd-agent.ts'
-import { ask, waysToAsk } from './ask.ts'
-import { LocalCluster } from './local-cluster.ts'
+import { httpWorkshop } from '../../../packages/calls/calls/test/nodes/support/servers.ts'
+import { freePort } from '../../e2e/support/free-port.ts'
+import { until } from '../../e2e/support/wait.ts'
+import { ZyndAgent } from '../../e2e/support/zynd-agent.ts'
+import { ask, waysToAsk } from '../ask.ts'
+import { clusterInMemory } from './clusters.ts'
 
 const LIMITLESS = ['reads_per_address', 'registrations_per_address', 'registrations_per_key'].map(
   (limit) => `limits.${limit}_per_minute=0`,
 )
-const cluster = new LocalCluster()
+const cluster = clusterInMemory()
 const [agent, owner, stranger] = ['covert-agent', 'covert-owner', 'stranger'].map((name) => new ZyndAgent(name))
 const stops = []
 after(async () => {

@@ -4,8 +4,9 @@ import { describe, test } from 'node:test'
 import { LARGE } from '../../../../../test/providers/large.ts'
 import { KNOWN, Provider, refusal } from '../../../../../test/providers/provider.ts'
 import { REPORTED } from '../../../../../test/providers/reported.ts'
+import { accountAt } from '../nodes/support/guarded.ts'
 import { company, eventually } from './support/company.ts'
-import { accountAt } from './support/guarded.ts'
+import { pass } from './support/time.ts'
 
 const DASHBOARD = 'https://rollcall.example.org'
 const CALLBACK = `${DASHBOARD}/connections/callback`
@@ -153,6 +154,8 @@ test('with login: optional, calls go without an account only until one is connec
   await owner.logIn(name, provider, 'olga')
   assert.equal(await call(), 'olga')
   provider.endGrants()
+  // The access token expires, so that the next call tries to renew it.
+  await pass(10)
   await eventually('the end of the login', async () => (await call()) !== 'olga')
   for (const _ of [1, 2]) assert.match(await call(), /^login_required: /)
   await owner.end(name)

@@ -15,9 +15,9 @@ import {
   taskEndsBytes,
   teamSeed,
 } from '@rollcall/protocol'
-import { freePort } from '../e2e/support/free-port.ts'
-import { until } from '../e2e/support/wait.ts'
-import { LocalCluster } from './local-cluster.ts'
+import { freePort } from '../../e2e/support/free-port.ts'
+import { until } from '../../e2e/support/wait.ts'
+import { clusterInMemory } from './clusters.ts'
 
 const newKey = () => nobleSigner(randomBytes(32))
 const idOf = (signer) => entityIdOf('agent', signer.publicKey)
@@ -119,7 +119,7 @@ const attemptsOf = ({ team, instance, agent }, options) => {
 
 for (const policy of ['open', 'token', 'developers'])
   test(`P6: under the policy ${policy}, the keys of a team change nothing without a live token of it`, async (t) => {
-    const cluster = new LocalCluster()
+    const cluster = clusterInMemory()
     const receiver = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
     await once(receiver, 'listening')
     t.after(async () => {

@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { KEY_PROOF_HEADER } from '@rollcall/protocol'
-import { until } from '../e2e/support/wait.ts'
-import { LocalCluster } from './local-cluster.ts'
+import { until } from '../../e2e/support/wait.ts'
+import { clusterInMemory } from './clusters.ts'
 
-const cluster = new LocalCluster()
+const cluster = clusterInMemory()
 after(() => cluster.clear())
 await cluster.start('full', ['access.read=token'])
 const edge = await cluster.start('edge', ['access.read=token', 'node.mode=edge'])
@@ -21,7 +21,7 @@ const refusalAt = async ({ url }, path, token, body) => {
 
 test('an edge node tells why a token has ended, as a full node does', async (t) => {
   // In a private cluster, the edge node refuses these requests itself.
-  const cluster = new LocalCluster()
+  const cluster = clusterInMemory()
   t.after(() => cluster.clear())
   const [full, edge] = [await cluster.start('full', []), await cluster.start('edge', ['node.mode=edge'])]
   const [revoked, expired] = [
@@ -42,7 +42,7 @@ test('an edge node tells why a token has ended, as a full node does', async (t) 
 })
 
 test('a wrong token does not open a private edge node whose full node is open', async (t) => {
-  const cluster = new LocalCluster()
+  const cluster = clusterInMemory()
   t.after(() => cluster.clear())
   await cluster.start('full', [])
   const edge = await cluster.start('edge', ['access.read=token', 'node.mode=edge'])
@@ -64,7 +64,7 @@ test('cluster remove finds a node by its name with the cluster key alone', async
 })
 
 test('the page on logins has the traps of the parameter resource, which MCP clients send', () => {
-  const page = readFileSync(new URL('../../docs/login.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/login.md', import.meta.url), 'utf8')
   assert.match(page, /AADSTS9010010.*identifier URI/)
   assert.match(page, /Auth0.*Resource Parameter Compatibility Profile/)
 })

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict'
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { startLedger } from '../../packages/calls/calls/test/nodes/support/ledger.ts'
-import { watch } from '../../packages/calls/watcher/src/index.ts'
-import { parseFileService } from '../../packages/calls/watcher/src/sources/local-server.ts'
-import { Machines } from './machines.ts'
-import { eventually, statusAt } from './policy-support.ts'
+import { startLedger } from '../../../packages/calls/calls/test/nodes/support/ledger.ts'
+import { watch } from '../../../packages/calls/watcher/src/index.ts'
+import { parseFileService } from '../../../packages/calls/watcher/src/sources/local-server.ts'
+import { eventually, statusAt } from '../policy-support.ts'
+import { machinesInMemory } from './clusters.ts'
 
 const CLOSED = ['access.read=token', 'registration.policy=token']
-const machines = new Machines()
+const machines = machinesInMemory()
 const ledger = await startLedger()
 const a = await machines.add('a', undefined, CLOSED)
 const old = join(machines.folder, 'old')

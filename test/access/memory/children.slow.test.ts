@@ -1,13 +1,13 @@
-/** Limited tokens, parents and their children, through the commands and on real nodes. The tests build on each other. */
+/** Limited tokens, parents and their children, through the commands and on whole nodes. The tests build on each other. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { endsOf } from '../../packages/calls/calls/src/logins/ended.ts'
-import { startAgent } from '../../packages/calls/calls/test/nodes/support/agent.ts'
-import { company, eventually } from '../../packages/calls/calls/test/nodes/support/company.ts'
-import { startGuarded } from '../../packages/calls/calls/test/nodes/support/guarded.ts'
-import { operatorOf, statusAt } from './policy-support.ts'
+import { endsOf } from '../../../packages/calls/calls/src/logins/ended.ts'
+import { company, eventually } from '../../../packages/calls/calls/test/memory/support/company.ts'
+import { startAgent } from '../../../packages/calls/calls/test/nodes/support/agent.ts'
+import { startGuarded } from '../../../packages/calls/calls/test/nodes/support/guarded.ts'
+import { operatorOf, statusAt } from '../policy-support.ts'
 
 const SETTINGS = ['access.read=token', 'limits.reads_per_address_per_minute=0']
 const { cluster, a, b, payments, watch, callable, listed, atEnd, editorOf } = await company(SETTINGS)

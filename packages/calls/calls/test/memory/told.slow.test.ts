@@ -1,8 +1,8 @@
 /** What `/mcp` tells a model about the services behind it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { plainClient } from '../nodes/support/servers.ts'
 import { company, eventually } from './support/company.ts'
-import { plainClient } from './support/servers.ts'
 
 const { b, payments, support, listed, byHand, editor, watch } = await company([])
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { RollcallClient } from '@rollcall/client'
-import { newPen, startAgent, startAuthor, taskOf } from './support/agent.ts'
+import { newPen, startAgent, startAuthor, taskOf } from '../nodes/support/agent.ts'
 import { company, eventually } from './support/company.ts'
 
 const SETTINGS = ['access.read=token']
