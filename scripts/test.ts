@@ -152,8 +152,10 @@ async function main(): Promise<number> {
   if (values.all) process.env.ROLLCALL_TEST_DEPTH ??= FULL_DEPTH
   const failedChecks = hasWords || values.rest || values['no-checks'] ? [] : await runChecks()
   if (files.some(startsProcesses) && !failedChecks.includes('types')) await bundleProgram()
-  const results = await runFiles(files, hasWords, values.part === 'seeds')
-  if (!hasWords) console.log(describeSlowest(results))
+  // `.ci/run` names hundreds of files.
+  const isDetailed = hasWords && values.part === undefined
+  const results = await runFiles(files, isDetailed, values.part === 'seeds')
+  if (!isDetailed) console.log(describeSlowest(results))
   return conclude({ results, failedChecks, maySkip: values['no-skips'] ? isAllowedSkip : () => true }, console.log)
     ? 0
     : 1

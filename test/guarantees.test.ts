@@ -13,9 +13,9 @@ const SIMULATION = 'packages/registry/simulator/test/ordinary.slow.test.ts'
 const read = (path) => readFileSync(join(repoRoot, path), 'utf8')
 const files = listRepo(isTestFile)
 
-/** The parts of the suite that `.ci/run` starts without an option. */
+/** The parts of the suite that `.ci/run` starts when it runs everything. */
 const parts = [
-  .../^check_change\(\) \{$.*?^\}$/ms.exec(read('.ci/run'))[0].matchAll(/^[^#\n]*(?:--part (\w+)|npm test --)/gm),
+  .../^check_change\(\) \{$.*?^\}$/ms.exec(read('.ci/run'))[0].matchAll(/^[^#\n]*(?:test_chosen (\w+)|npm test --)/gm),
 ].map(([, part = 'quick']) => part)
 
 const runsInCi = (path) => files.includes(path) && parts.includes(partOf(path)) && !mayBeSkipped(path)

@@ -80,6 +80,9 @@ jobs:
   all:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 90 || 60 }}
+    permissions:
+      contents: read
+      actions: read
     env:
       CHROMIUM: /usr/bin/google-chrome
     steps:
@@ -100,4 +103,13 @@ jobs:
           cache-dependency-path: docs/examples/go/go.sum
       - uses: mamba-org/setup-micromamba@v2
       - run: npm ci
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--faults' || '' }}
+      - if: github.event_name == 'schedule'
+        run: .ci/run --faults
+      # Only a push counts, because the nightly run has other tests. Without an answer, everything runs.
+      - if: github.event_name != 'schedule'
+        name: .ci/run, for what changed since the last commit that passed
+        run: |
+          passed=$(gh run list --workflow ci.yml --branch main --event push --status success --limit 1 --json headSha --jq '.[].headSha') || passed=
+          env -u GH_TOKEN .ci/run --since "$passed"
+        env:
+          GH_TOKEN: ${{ github.token }}

@@ -11,7 +11,7 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 180
     env:
       CHROMIUM: /usr/bin/google-chrome
     steps:
@@ -32,10 +32,12 @@ jobs:
         with:
           go-version-file: docs/examples/go/go.mod
           cache: false
+      - uses: mamba-org/setup-micromamba@v2
       - run: npm ci
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"
-      - run: npm run test:all
+      - run: .ci/run --all
+      - run: .ci/run --faults
       - run: npm run pack
       # PyPI does not resolve relative links.
       - name: Build the Python package
