@@ -66,7 +66,9 @@ test('the agent in TypeScript is active on all nodes until it ends', async () =>
 test('the agent in Go is active on all nodes until it ends', { skip: withoutGo }, async () => {
   const path = await folderOf('go')
   await copyExample(cluster, path, 'go/agent.go', 'go/rollcall.go', 'go/go.mod', 'go/go.sum')
-  await execute('go', ['build', '-o', 'agent', '.'], { cwd: path })
+  // A clean machine first compiles Go's standard library, which is faster without optimizations and debug information.
+  const flags = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-w']
+  await execute('go', ['build', ...flags, '-o', 'agent', '.'], { cwd: path, env: { ...process.env, CGO_ENABLED: '0' } })
   await checkAgent(cluster, path, [join(path, 'agent')])
 })
 
