@@ -27,6 +27,10 @@ test('every package imports what it declares, declares what it imports, and buil
   assert.equal(faults.join('\n'), '')
 })
 
+test('no circle of imports joins two folders of one package', () => {
+  assert.equal(checkCircles(files).join('\n'), '')
+})
+
 test('no module imports the gateway, or reads the raw status or suspect of an entity', () => {
   assert.equal(describeFindings(checkModules(files)), '')
 })
