@@ -83,8 +83,7 @@ export const RulesAppliedSchema = Type.Object({
   unmatched: Type.Array(Type.String(), { description: 'With check: the listed rules that match nothing.' }),
   asserted: Type.Optional(
     Type.Integer({
-      description:
-        'With check: the number of asserted answers that hold. Absent at a node that knows neither those nor guards.',
+      description: 'With check: the number of asserted answers that hold.',
     }),
   ),
   has_more: Type.Boolean({ description: 'Further services need a change, which another request makes.' }),

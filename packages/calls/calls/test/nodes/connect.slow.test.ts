@@ -304,16 +304,6 @@ test('a warning names the items that match nothing, a selection that is not chec
   assert.doesNotMatch((await again()).stderr, /warning/)
 })
 
-test('--tools is refused at a node that would ignore it', async (t) => {
-  const older = await startLedger()
-  t.after(older.close)
-  // At `/mcp`, a node takes the id that a client has chosen.
-  older.sessions.has = () => true
-  older.tools = [toolOf('find_tools', 'Searches for tools.')]
-  const { code, stderr } = await withTools(`zed --registry ${new URL(older.url).origin}`, 'payments/odd')
-  assert.deepEqual([code, /too old for --tools/.test(stderr)], [4, true], stderr)
-})
-
 test('a limited token gets an entry without a warning, and is not told to have the scope search', async () => {
   const limited = await mint.support('--tools payments/odd:get_2')
   for (const words of ['cursor', 'cursor payments/odd', 'cursor --tools payments/odd']) {

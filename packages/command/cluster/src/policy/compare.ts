@@ -3,7 +3,6 @@ import { type PolicyPlan, plan, wantedRulesOf } from '@rollcall/access'
 import type { RulesAppliedJson, WantedRulesJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
 import { policyContradictions } from '@rollcall/node/config'
-import { CommandError, EXIT } from '@rollcall/terminal'
 import type { PresentCluster } from './present.ts'
 import type { PolicyFile } from './read-file.ts'
 
@@ -21,12 +20,12 @@ export const planFor = async (file: PolicyFile, cluster: PresentCluster, prune: 
   return { ...planned, warnings: [...cluster.unknown, ...planned.warnings] }
 }
 
-const compareRules = async (
+const compareRules = (
   file: PolicyFile,
   { client }: PresentCluster,
   wanted: WantedRulesJson,
-): Promise<RulesAppliedJson> => {
-  const answer = await client.applyRules({ ...wanted, check: true }).catch((error: unknown) => {
+): Promise<RulesAppliedJson> =>
+  client.applyRules({ ...wanted, check: true }).catch((error: unknown) => {
     if (!(error instanceof RollcallError)) throw error
     const { service, team, can } = error.details ?? {}
     if (typeof service === 'string') throw file.errorFor([{ path: ['services', service], text: error.message }])
@@ -34,13 +33,3 @@ const compareRules = async (
       throw file.errorFor([{ path: ['teams', team, can ? 'can' : 'cannot'], text: error.message }])
     throw error
   })
-  // During an upgrade, such a node would skip them without a word.
-  if (answer.asserted === undefined && (file.asserted.length > 0 || file.services.some(({ guards }) => guards)))
-    throw new CommandError({
-      code: 'feature_unavailable',
-      exit: EXIT.rejected,
-      message: 'nothing was changed, because this node knows neither guards nor can and cannot',
-      remedy: 'Repeat the command when all nodes are upgraded.',
-    })
-  return answer
-}

@@ -50,9 +50,6 @@ export const checkSelection = async (
   if (!list.ok && list.code === 'node_not_ready') return unchecked(list.message)
   if (!list.ok) throw refusal(list)
   const names = [list.value.tools].flat().map((tool) => String(objectAt(tool).name))
-  // A node that knows no selections ignores the query, and would give the model every tool.
-  if (names.includes('find_tools'))
-    throw refusal(fail('validation_failed', 'the node is too old for --tools; ask its operator to upgrade it'))
   // The instructions of a selection only name the items that match nothing.
   const unmatched = greeting.ok && greeting.value.instructions
   if (typeof unmatched === 'string') terminal.warn(unmatched.replace(/^These/, 'these'))
