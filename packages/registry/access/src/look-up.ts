@@ -59,10 +59,11 @@ const COLONS_MAX = 8
 
 /** Both names can have colons, so it prefers the division at which the service has the tool. */
 export const splitToolId = ({ catalog }: Snapshot, id: string): Result<NamedTool> => {
-  const readings = [...id.matchAll(/:/g)].slice(0, COLONS_MAX).map(({ index }): Result<NamedTool> => {
-    const found = catalog.find(id.slice(0, index).trim())
-    return found.ok ? ok({ service: found.value, name: id.slice(index + 1) }) : found
-  })
+  const readings: Result<NamedTool>[] = []
+  for (let at = id.indexOf(':'); at >= 0 && readings.length < COLONS_MAX; at = id.indexOf(':', at + 1)) {
+    const found = catalog.find(id.slice(0, at).trim())
+    readings.push(found.ok ? ok({ service: found.value, name: id.slice(at + 1) }) : found)
+  }
   const known = readings.filter((one) => one.ok)
   const exists = ({ service, name }: NamedTool): boolean =>
     catalog.entities(service.id).some((entity) => fingerprintsOf(entity).has(name))

@@ -15,6 +15,7 @@ import {
   reworded,
   toolRequest,
 } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
 import type { CallsHost } from '../host.ts'
 import { asksForLogin } from '../logins/links.ts'
 import type { Caller, OnFrame, ToolCall, ToolResult } from '../requests/request.ts'
@@ -25,6 +26,9 @@ import { linkAtPeers, tellHolder } from './peers.ts'
 import { linkKey } from './resource-links.ts'
 
 const NO_LINK = fail('not_found', 'no result of your calls has linked to this resource; call the tool again')
+
+/** Saves hashing the same window for each of its calls. */
+const windowKeys = new LruMap<string, string>(1_000)
 
 export class ToolCalls {
   readonly #host: CallsHost
@@ -75,7 +79,7 @@ export class ToolCalls {
       return undefined
     }
     // Without the name of a window, a new connection looks like one that has lost its session.
-    const key = name && linkKey(call.caller, `${to.id} ${name}`)
+    const key = name && this.#keyOfWindow(call, `${to.id} ${name}`)
     const holder = this.#calls.holders.get(key) || undefined
     const session = { kind: 'window', name, isModel, onlyReads, holder, task } as const
     const outcome = await this.#calls.send({ session, verb: 'POST', headers, message, onFrame, ...call }, to)
@@ -83,6 +87,10 @@ export class ToolCalls {
     if (key && latest && latest !== holder) void this.#setHolder(key, latest)
     if (holder && !outcome.ok && outcome.code === 'session_ended') await this.#setHolder(key, '')
     return outcome.ok ? result : outcome
+  }
+
+  #keyOfWindow({ caller }: Caller, window: string): string {
+    return windowKeys.getOrCompute(`${caller.subject} ${window}`, () => linkKey(caller, window))
   }
 
   #setHolder(key: string, holder: string): Promise<unknown> {

@@ -17,11 +17,13 @@ import {
   parseFqan,
   parseServiceId,
   plainName,
+  type ServiceId,
   type ServiceRecord,
   serviceIn,
   serviceNameOf,
   slugOf,
 } from '@rollcall/protocol'
+import { LruMap } from '@rollcall/utils'
 import type { Directory } from './directory.ts'
 import { headOf } from './members.ts'
 
@@ -32,21 +34,39 @@ export interface Meaning {
   readonly boundName?: string
 }
 
-export const meaningOf = (state: RegistryState, directory: Directory, asked: string | FullName): Meaning => {
-  if (typeof asked !== 'string') {
-    const team = teamWith(state, plainName(asked.handle))
-    return team === undefined ? { heads: [] } : belowTeam(state, directory, team, plainName(asked.name))
-  }
+/** The ways to read a text as a name. They depend on no state. */
+interface Reading {
+  readonly whole: string
+  readonly id: ServiceId | undefined
+  readonly teamId: DeveloperId | undefined
+  readonly handle: string
+  readonly name: string
+}
+
+const readingOf = (asked: string): Reading => {
   const whole = plainName(asked)
-  const id = parseServiceId(whole)
-  if (id !== undefined) return { heads: [headOf(state, id) ?? []].flat() }
-  // A slash divides team and name only if a team has that handle. Many MCP servers have one in their own name.
   const slash = whole.indexOf('/')
   const { handle, name } = parseFqan(asked) ?? {
     handle: whole.slice(0, Math.max(0, slash)),
     name: whole.slice(slash + 1),
   }
-  const team = parseDeveloperId(handle) ?? teamWith(state, handle)
+  return { whole, id: parseServiceId(whole), teamId: parseDeveloperId(handle), handle, name }
+}
+
+/** Each call and each look-up names its service, and reading that text takes longer than finding the service. */
+const readings = new LruMap<string, Reading>(1_000)
+const KEPT_CHARS_MAX = 200
+
+export const meaningOf = (state: RegistryState, directory: Directory, asked: string | FullName): Meaning => {
+  if (typeof asked !== 'string') {
+    const team = teamWith(state, plainName(asked.handle))
+    return team === undefined ? { heads: [] } : belowTeam(state, directory, team, plainName(asked.name))
+  }
+  const { whole, id, teamId, handle, name } =
+    asked.length > KEPT_CHARS_MAX ? readingOf(asked) : readings.getOrCompute(asked, () => readingOf(asked))
+  if (id !== undefined) return { heads: [headOf(state, id) ?? []].flat() }
+  // A slash divides team and name only if a team has that handle. Many MCP servers have one in their own name.
+  const team = teamId ?? teamWith(state, handle)
   if (team !== undefined) return belowTeam(state, directory, team, name)
   const label = slugOf(whole)
   const holder = declaredHolderOf(state, label)
