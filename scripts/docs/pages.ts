@@ -1,6 +1,7 @@
 /** Renderers of the generated files, by path. */
 import { renderDefaultToml } from '@rollcall/node'
 import { renderCli } from './cli.ts'
+import { EDITOR_LIST, renderEditorList } from './editor-list.ts'
 import { renderErrors } from './errors.ts'
 import { renderEncoderKernel, renderKernel } from './kernel.ts'
 import { renderLimits } from './limits.ts'
@@ -22,6 +23,7 @@ export const madePages: Readonly<Record<string, () => string | Promise<string>>>
   'docs/routes.md': renderRoutes,
   'docs/settings.md': renderSettings,
   'docs/watcher-file.md': renderWatcherFile,
+  [EDITOR_LIST]: renderEditorList,
   'packages/registry/search/src/kernel-code.ts': renderKernel,
   'packages/node/encoder/src/process/kernel-code.ts': renderEncoderKernel,
 }

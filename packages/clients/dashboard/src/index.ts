@@ -19,22 +19,35 @@ const VENDOR = {
   'preact/jsx-runtime': '/dashboard/preact-jsx-runtime.js',
   '@rollcall/protocol/revealed': '/dashboard/revealed-parts.js',
   '@rollcall/utils/call-words': '/dashboard/call-words.js',
-  '@rollcall/utils/editors': '/dashboard/editors.js',
   '@rollcall/utils/service-use': '/dashboard/service-use-words.js',
   '@rollcall/utils/under-parents': '/dashboard/under-parents.js',
   'eventsource-parser': '/dashboard/eventsource-parser.js',
   oauth4webapi: '/dashboard/oauth4webapi.js',
 } as const
 
-/** The client has too many modules to be served one by one. The page loads it with its first call. */
-const CLIENT = { '@rollcall/client/calls': '/dashboard/call-client.js' } as const
+/** These have too many modules to be served one by one. The page loads the client only with its first call. */
+const BUNDLED = {
+  '@rollcall/client/calls': '/dashboard/call-client.js',
+  '@rollcall/utils/editors': '/dashboard/editors.js',
+} as const
 
 /** Only a checkout runs this, which has the tools for development. The installed program has the result. */
-const bundleClient = (): string => {
+const bundle = (specifier: string): string => {
   const { buildSync } = createRequire(import.meta.url)('esbuild')
-  const entryPoints = Object.keys(CLIENT).map((specifier) => fileURLToPath(import.meta.resolve(specifier)))
+  const entryPoints = [fileURLToPath(import.meta.resolve(specifier))]
   const { outputFiles } = buildSync({ entryPoints, bundle: true, format: 'esm', minify: true, write: false })
   return outputFiles[0].text
+}
+
+const bundledFile = ([specifier, path]: readonly [string, string]): DashboardFile => {
+  let text: string | undefined
+  return {
+    path,
+    get text() {
+      text ??= bundle(specifier)
+      return text
+    },
+  }
 }
 
 /** The modules that the parser of events imports from its own folder. No module of ours may have these names. */
@@ -50,7 +63,7 @@ export const loadDashboard = (): {
   readonly files: DashboardFile[]
 } => {
   if (!existsSync(app)) throw new Error('the dashboard is not built; run `npm run build`')
-  const importMap = JSON.stringify({ imports: { ...VENDOR, ...CLIENT } })
+  const importMap = JSON.stringify({ imports: { ...VENDOR, ...BUNDLED } })
   const modules = readdirSync(app).filter((name) => name.endsWith('.js'))
   // Only a login needs that library.
   const libraries = Object.values(VENDOR).filter((path) => path !== VENDOR.oauth4webapi)
@@ -60,13 +73,13 @@ export const loadDashboard = (): {
   }))
   const preloads = [
     ...libraries,
+    BUNDLED['@rollcall/utils/editors'],
     ...parserParts.map(({ path }) => path),
     ...modules.map((name) => `/dashboard/${name}`),
   ]
   const page = readFileSync(new URL('index.html', assets), 'utf8')
     .replace('{}', importMap)
     .replace('<!-- preloads -->', preloads.map((path) => `<link rel="modulepreload" href="${path}">`).join('\n    '))
-  let client: string | undefined
   return {
     page,
     importMap,
@@ -77,13 +90,7 @@ export const loadDashboard = (): {
       })),
       ...modules.map((name) => ({ path: `/dashboard/${name}`, text: withoutSourceMap(new URL(name, app)) })),
       ...parserParts,
-      {
-        path: CLIENT['@rollcall/client/calls'],
-        get text() {
-          client ??= bundleClient()
-          return client
-        },
-      },
+      ...Object.entries(BUNDLED).map(bundledFile),
       ...Object.entries(VENDOR).map(([specifier, path]) => ({
         path,
         text: withoutSourceMap(new URL(import.meta.resolve(specifier))),

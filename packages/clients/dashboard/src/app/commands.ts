@@ -1,4 +1,5 @@
 /** Texts to copy: they connect other tools to an agent, or need a key that the page does not have. */
+import { EDITORS } from '@rollcall/utils/editors'
 import type { ClusterNode, Entity, ServiceDetail } from './api.ts'
 import { argumentsOf, type Tool } from './tool-arguments.ts'
 import { nodeName } from './words.ts'
@@ -16,7 +17,7 @@ export const usesOf = (entity: Entity, origin: string, protocols: readonly strin
   const isMcp = protocols.includes('mcp')
   const record = `${origin}/v1/entities/${id}`
   return [
-    ...(isMcp && endpoint !== undefined ? [{ label: 'Claude Code', text: claudeMcpAdd(slugOf(name), endpoint) }] : []),
+    ...(isMcp && endpoint !== undefined ? addCommands(slugOf(name), endpoint) : []),
     ...(isA2a ? [{ label: 'A2A client for JavaScript', text: a2aClient(`${record}/`) }] : []),
     ...(isMcp || isA2a || endpoint === undefined ? [] : [{ label: 'Request', text: curl(endpoint) }]),
     { label: 'Record as JSON', text: curl(record) },
@@ -55,7 +56,7 @@ const toolCall = (tool: Tool): string => {
 
 /** Connects tools to this node, which then find every agent that is alive. `hasMcp`: the node answers at `/mcp`. */
 export const toolsOf = (origin: string, hasMcp: boolean): readonly Snippet[] => [
-  ...(hasMcp ? [{ label: 'Claude Code', text: claudeMcpAdd('rollcall', `${origin}/mcp`) }] : []),
+  ...(hasMcp ? addCommands('rollcall', `${origin}/mcp`) : []),
   { label: 'Prometheus', text: prometheusConfig(origin) },
 ]
 
@@ -99,7 +100,10 @@ const client = await new ClientFactory().createFromUrl('${url}')`
 /** Without the option, curl expands `{a,b}` and `[1-3]` to several requests. */
 const curl = (url: string): string => `curl ${/[{}[\]]/.test(url) ? '--globoff ' : ''}${url}`
 
-const claudeMcpAdd = (name: string, url: string): string => `claude mcp add --transport http ${name} ${url}`
+const addCommands = (name: string, url: string) =>
+  Object.values(EDITORS).flatMap(({ title, addCommand }) =>
+    addCommand ? [{ label: title, text: addCommand(name, url) }] : [],
+  )
 
 const prometheusConfig = (origin: string): string => `scrape_configs:
   - job_name: agents

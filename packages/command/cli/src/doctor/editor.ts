@@ -4,7 +4,7 @@ import { isAbsolute } from 'node:path'
 import { EditorFiles, type Installation, obstaclesTo } from '@rollcall/editors'
 import { type Json, type JsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { EXIT } from '@rollcall/terminal'
-import { EDITOR_READINGS, EDITORS } from '@rollcall/utils/editors'
+import { EDITORS } from '@rollcall/utils/editors'
 import { type Finding, failed, passed } from './checks.ts'
 
 interface Entry {
@@ -24,7 +24,7 @@ export const checkEditor = (installation: Installation): readonly Finding[] => {
   const unread = files.unreadable.get(installation.file)
   if (unread !== undefined) return [failed(unread, 'correct that file', EXIT.failed)]
   // Without one in the person's file, an entry can be in that of the project.
-  const other = (own.length > 0 ? [] : files.find(EDITOR_READINGS[editor].layers, workingFolder))
+  const other = (own.length > 0 ? [] : files.find(EDITORS[editor].layers, workingFolder))
     .map(({ layer, path, content }) => ({ layer, path, entries: entriesIn(objectAt(content, layer.table ?? table)) }))
     .find(({ entries }) => entries.length > 0)
   const { path: file, entries } = other ?? { path: installation.file, entries: own }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
 import { UsageError } from '@rollcall/terminal'
-import { EDITORS, tomlKey, tomlPairs } from '@rollcall/utils/editors'
+import { tomlKey, tomlPairs } from '@rollcall/utils/editors'
 import { applyEdits, findNodeAtLocation, modify, parseTree } from 'jsonc-parser'
 import * as toml from 'smol-toml'
 import { firstValueIn, hasNoValue, parseJson, parseToml } from '../import/syntax.ts'
@@ -12,20 +12,19 @@ export interface EditorFile {
   readonly text: string
   /** The name of its table of servers. */
   readonly table: string
+  readonly isToml: boolean
 }
 
 type Path = readonly [table: string, name: string]
 
-export const isTomlTable = (table: string): boolean => table === EDITORS.codex.table
-const isToml = ({ table }: EditorFile): boolean => isTomlTable(table)
 /** No setting of an editor spans more. */
 const STATEMENT_LINES_MAX = 2_000
 
 /** Returns the whole file. @throws UsageError that names it. */
 export const contentOf = (file: EditorFile): JsonObject => {
   const { path, text, table } = file
-  if (!isToml(file) && hasNoValue(text)) return {}
-  const content = isToml(file) ? parseToml(text, path) : parseJson(text, path)
+  if (!file.isToml && hasNoValue(text)) return {}
+  const content = file.isToml ? parseToml(text, path) : parseJson(text, path)
   if (isJsonObject(content) && isJsonObject(content[table] ?? {})) return content
   throw new UsageError(`${path}: expected an object, and in it the servers by their names under "${table}"`)
 }
@@ -39,7 +38,7 @@ export const withEntry = (file: EditorFile, name: string, changes: JsonObject): 
   const entry = objectAt(before, table, name)
   const needed = Object.entries(changes).filter(([key, value]) => !isDeepStrictEqual(entry[key], value))
   if (needed.length === 0) return text
-  const edited = (isToml(file) ? editToml : editJson)(text, [table, name], Object.fromEntries(needed), lineEndOf(text))
+  const edited = (file.isToml ? editToml : editJson)(text, [table, name], Object.fromEntries(needed), lineEndOf(text))
   // A layout that the editing does not expect, such as a name that occurs twice, must never damage the file.
   const expected = { ...before, [table]: { ...objectAt(before, table), [name]: { ...entry, ...changes } } }
   if (reads({ ...file, text: edited }, JSON.parse(JSON.stringify(expected)))) return edited

@@ -2,9 +2,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
 import { shellQuote } from '@rollcall/terminal'
-import { EDITOR_READINGS, EDITORS, type EditorName } from '@rollcall/utils/editors'
+import { EDITORS, type EditorName, REACHING } from '@rollcall/utils/editors'
 import { EditorFiles, type Found, type Installation } from './layers.ts'
-import { REACHING } from './own-files.ts'
 
 /** Why an editor does not use an entry. */
 export type Obstacle = {
@@ -27,7 +26,7 @@ interface Question {
 /** Returns nothing if the entries with these names are in force, in the working directory and in all projects of the editor. */
 export const obstaclesTo = (installation: Installation, names: readonly string[]): readonly Obstacle[] => {
   const { editor, file, workingFolder } = installation
-  const { layers, switches } = EDITOR_READINGS[editor]
+  const { layers, switches } = EDITORS[editor]
   const files = new EditorFiles(installation)
   const questionsIn = (folder: string): readonly Question[] => {
     const found = { layers: files.find(layers, folder), settings: files.find(switches?.in ?? [], folder) }
@@ -74,7 +73,7 @@ const rivalsOf = (question: Question): readonly Obstacle[] => {
     const cause = `it takes servers only from ${exclusive.path}`
     return [{ file: exclusive.path, cause, remedy: 'ask your administrator to add rollcall there' }]
   }
-  const { merges } = EDITOR_READINGS[editor]
+  const { merges } = EDITORS[editor]
   const { entries, ownAt } = entriesOf(question)
   if (ownAt < 0)
     return [
@@ -102,7 +101,7 @@ const OFF = { enabled: false, disabled: true }
 /** Finds a member of the entry that turns it off. */
 const switchedOff = (question: Question): readonly Obstacle[] => {
   const { entries } = entriesOf(question)
-  const counted = EDITOR_READINGS[question.editor].merges ? entries : entries.slice(0, 1)
+  const counted = EDITORS[question.editor].merges ? entries : entries.slice(0, 1)
   return Object.entries(OFF).flatMap(([member, off]) => {
     const { found, entry } = counted.find((one) => member in one.entry) ?? {}
     if (found === undefined || entry?.[member] !== off) return []
@@ -113,7 +112,7 @@ const switchedOff = (question: Question): readonly Obstacle[] => {
 
 /** Finds a list of servers that turns the entry off. */
 const listedOut = ({ editor, name, ours, settings }: Question): readonly Obstacle[] => {
-  const { switches } = EDITOR_READINGS[editor]
+  const { switches } = EDITORS[editor]
   if (switches === undefined) return []
   const { never, only } = switches
   const command = [ours.command, ours.args].flat()

@@ -1,14 +1,13 @@
-/** Finds and reads the files of an editor, as `EDITOR_READINGS` describes them. */
+/** Finds and reads the files of an editor, as its `layers` describe them. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { readTextFile } from '@rollcall/identity/node'
 import { isJsonObject, type JsonObject, jsonProblem, objectAt } from '@rollcall/protocol'
 import type { Environment } from '@rollcall/terminal'
 import { UsageError } from '@rollcall/terminal'
-import { EDITOR_READINGS, EDITORS, type EditorName, type Layer } from '@rollcall/utils/editors'
+import { EDITORS, type EditorName, type Layer } from '@rollcall/utils/editors'
 import { hasNoValue, parseJson, parseToml, textOf } from '../import/syntax.ts'
-import { isTomlTable } from './edit.ts'
-import { ownFileOf, settingsFolderOf } from './own-files.ts'
+import { machineOf } from '../machine.ts'
 
 export interface Installation {
   readonly editor: EditorName
@@ -41,10 +40,10 @@ export class EditorFiles {
   constructor(installation: Installation) {
     const { editor, file, environment, workingFolder } = installation
     this.#installation = installation
-    this.#isOfProject = EDITOR_READINGS[editor].layers
+    this.#isOfProject = EDITORS[editor].layers
       .filter((layer) => layer.in === 'project' || layer.in === 'parents')
       .some((layer) => foldersOf(layer, workingFolder).some((folder) => join(folder, layer.file ?? '') === file))
-    this.#own = this.#isOfProject ? resolve(ownFileOf(editor, environment)) : file
+    this.#own = this.#isOfProject ? resolve(EDITORS[editor].ownFile(machineOf(environment))) : file
   }
 
   /** The projects that the editor remembers. People run this command in the folder of its installation, and not in those. */
@@ -87,18 +86,18 @@ export class EditorFiles {
     if (file === undefined) return []
     if (layer.in === 'settings') return forAll(join(settingsFolderOf(editor, environment), file))
     if (layer.in === 'system') return forAll(join(systemFolder ?? systemFolderOf(editor), file))
-    // Codex reads nothing of a project that the person has refused. About a new one it asks, and most people agree.
-    const trust = (this.#projects.get(start) ?? this.#projects.get(projectOf(start)))?.trust_level
-    return trust === 'untrusted' ? [] : foldersOf(layer, start).map((folder) => ({ path: join(folder, file), folder }))
+    const remembered = this.#projects.get(start) ?? this.#projects.get(projectOf(start)) ?? {}
+    if (EDITORS[editor].ignoresProject?.(remembered)) return []
+    return foldersOf(layer, start).map((folder) => ({ path: join(folder, file), folder }))
   }
 
   #read(path: string): JsonObject {
     const { editor } = this.#installation
     try {
       const text = textOf(path)
-      if (isTomlTable(EDITORS[editor].table)) return objectAt(parseToml(text, path))
+      if (EDITORS[editor].format === 'toml') return objectAt(parseToml(text, path))
       if (hasNoValue(text)) return {}
-      const problem = EDITOR_READINGS[editor].isStrictJson && jsonProblem(text)
+      const problem = EDITORS[editor].format === 'strict-json' && jsonProblem(text)
       if (problem) throw new UsageError(`${path}: invalid JSON: ${problem}`)
       const content = parseJson(text, path)
       if (isJsonObject(content)) return content
@@ -111,9 +110,14 @@ export class EditorFiles {
   }
 }
 
+const settingsFolderOf = (editor: EditorName, environment: Environment): string => {
+  const machine = machineOf(environment)
+  return EDITORS[editor].settingsFolder?.(machine) ?? dirname(EDITORS[editor].ownFile(machine))
+}
+
 const systemFolderOf = (editor: EditorName): string => {
   const { platform } = process
-  return EDITOR_READINGS[editor].system?.[platform === 'win32' || platform === 'darwin' ? platform : 'linux'] ?? ''
+  return EDITORS[editor].system?.[platform === 'win32' || platform === 'darwin' ? platform : 'linux'] ?? ''
 }
 
 const upFrom = (folder: string): readonly string[] =>

@@ -8,12 +8,11 @@ import { makeUserFolder, readInputFile, writeUserFile } from '@rollcall/identity
 import { type JsonObject, objectAt, withoutTeamKey } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'
 import { CommandError, type Environment, EXIT, homeOf, UsageError } from '@rollcall/terminal'
-import { EDITORS, type EditorName, serviceUrlOf } from '@rollcall/utils/editors'
+import { EDITORS, type EditorName, REACHING, serviceUrlOf } from '@rollcall/utils/editors'
 import { FILE_MIB_MAX } from '@rollcall/watcher/file'
 import { clusterOptions, ownNode, ownScript } from '../bridge/own-command.ts'
 import { contentOf, type EditorFile, withEntry, withSetting } from './edit.ts'
 import type { Installation } from './layers.ts'
-import { programMembers, REACHING, variablesMemberOf } from './own-files.ts'
 
 export interface Wanted {
   /** Of the entry. */
@@ -35,12 +34,6 @@ export interface Written {
 const BYTE_ORDER_MARK = /^\uFEFF/
 /** The command may need these to reach a node, and many editors start a server without the variables of the shell. */
 const NETWORK_VARIABLE = /^(?:NODE_EXTRA_CA_CERTS|NODE_USE_SYSTEM_CA|(?:HTTPS?|NO)_PROXY)$/i
-/**
- * Codex begins without the tools of a server that takes more than a second to start, and does not say so. Marking our entry as
- * `required` would make it wait too, but then Codex would not start while the cluster is down.
- */
-const CODEX_WAIT = { name: 'mcp_optional_startup_grace_ms', ms: 5_000 }
-const CODEX_NOTE = `Also set ${CODEX_WAIT.name}, so that Codex waits up to ${CODEX_WAIT.ms / 1_000} s for its servers to start.`
 
 /** @throws UsageError or CommandError, and has then changed no file of the editor. */
 export const writeEntries = (
@@ -50,11 +43,12 @@ export const writeEntries = (
   wanted: readonly Wanted[],
 ): Written => {
   const { token } = connection
+  const { table, format, setting } = EDITORS[editor]
   const tokenFile = token && resolve(connection.given.file?.path ?? savedTokenPath(terminal, connection))
   const options = [...clusterOptions(connection.registries), ...(tokenFile ? ['--token-file', tokenFile] : [])]
   try {
     const text = read(path)
-    let file: EditorFile = { path, text: text.replace(BYTE_ORDER_MARK, ''), table: EDITORS[editor].table }
+    let file: EditorFile = { path, text: text.replace(BYTE_ORDER_MARK, ''), table, isToml: format === 'toml' }
     const dropped: string[] = []
     const entries = wanted.map(({ name, service, selection }): Written['entries'][number] => {
       const [before, old] = [file.text, objectAt(contentOf(file), file.table)[name]]
@@ -73,14 +67,14 @@ export const writeEntries = (
     })
     if (token && tokenFile && connection.given.file === undefined)
       write(tokenFile, `${withoutTeamKey(token)}\n`, { isSecret: true })
-    const edited = editor === 'codex' ? withSetting(file, CODEX_WAIT.name, CODEX_WAIT.ms) : file.text
+    const edited = setting ? withSetting(file, setting.name, setting.value) : file.text
     const whole = (BYTE_ORDER_MARK.exec(text)?.[0] ?? '') + edited
     if (whole !== text) write(path, whole, { isPrivate: true })
     for (const name of dropped)
       terminal.warn(
         `the entry ${name} had a selection, and now has all tools that you may use; to limit it again, add --tools`,
       )
-    return { entries, tokenFile, note: edited === file.text ? undefined : CODEX_NOTE }
+    return { entries, tokenFile, note: edited === file.text ? undefined : setting?.note }
   } catch (cause) {
     const reason =
       cause instanceof UsageError
@@ -114,7 +108,7 @@ const changesOf = (
   args: readonly string[],
   environment: Environment,
 ): JsonObject => {
-  const member = variablesMemberOf(editor)
+  const { program, variablesMember: member = 'env' } = EDITORS[editor]
   // The address of a proxy can have a password, and the entry of `mcp-remote` has had the token.
   const passed = Object.entries(environment).filter(
     ([name, value]) => NETWORK_VARIABLE.test(name) && value && !(/proxy$/i.test(name) && value.includes('@')),
@@ -122,7 +116,7 @@ const changesOf = (
   const variables = [...Object.entries(objectAt(old, member)).filter(([name]) => name !== 'AUTHORIZATION'), ...passed]
   return {
     ...Object.fromEntries(REACHING.map((name) => [name, undefined])),
-    ...programMembers(editor, ownNode(), args),
+    ...(program?.(ownNode(), args) ?? { command: ownNode(), args }),
     [member]: variables.length > 0 ? Object.fromEntries(variables) : undefined,
   }
 }

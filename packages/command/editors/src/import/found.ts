@@ -1,8 +1,10 @@
 /** What the readers of the formats have in common. */
-import { cutText, isJsonObject, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
+import { cutText, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
 import type { Environment } from '@rollcall/terminal'
 import type { EditorName } from '@rollcall/utils/editors'
 import type { VariableNames } from './variable-names.ts'
+
+const RULE_CHARS_MAX = 120
 
 /** A local MCP server. Its words and variables may be secret, and are never written. */
 export interface Program {
@@ -109,18 +111,13 @@ export class Draft implements Origin {
     if (!tools.includes('*')) this.onlyTools = tools.filter((tool) => this.onlyTools?.includes(tool) !== false)
   }
 
+  withhold(rule: string, where: string): void {
+    this.withheld ??= `rollcall cannot apply ${cutText(rule, RULE_CHARS_MAX)} in ${where}`
+  }
+
   noteUnread(unread: readonly string[]): void {
     if (unread.length > 0) this.notes.push(`left out ${unread.join(', ')}`)
   }
 }
 
-export const objectIn = (value: Json | undefined): JsonObject => (isJsonObject(value) ? value : {})
-
-/** Also accepts one object in the place of a list. */
-export const objectsIn = (value: Json | undefined): readonly JsonObject[] => [value].flat().filter(isJsonObject)
-
-export const textIn = (value: Json | undefined): string | undefined =>
-  value === undefined || typeof value === 'object' ? undefined : String(value).trim() || undefined
-
-export const wordsIn = (value: Json | undefined): readonly string[] =>
-  (Array.isArray(value) ? value : []).flatMap((word: Json) => (typeof word === 'object' ? [] : [String(word)]))
+export { objectIn, objectsIn, textIn, wordsIn } from '@rollcall/utils/editors'

@@ -2,21 +2,15 @@
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { type Environment, homeOf } from '@rollcall/terminal'
+import type { Syntax } from '@rollcall/utils/editors'
 import { readLargeText } from '@rollcall/watcher/file'
-
-/**
- * - `braces`: NAME, env:NAME, file:PATH or input:NAME in braces after a dollar sign, with an optional default.
- * - `shell`: also NAME without braces.
- * - `opencode`: env:NAME or file:PATH in braces alone.
- */
-export type Syntax = 'none' | 'braces' | 'shell' | 'opencode'
 
 const BRACES = String.raw`\$\{(?:(?<scope>\w+):(?!-))?(?<name>[\w.-]+|/|(?<=:)[^{}]+?)(?::-(?<fallback>[^{}]*))?\}`
 const REFERENCES: Record<Syntax, RegExp | undefined> = {
   none: undefined,
   braces: new RegExp(BRACES, 'g'),
   shell: new RegExp(String.raw`${BRACES}|\$(?<bare>[A-Za-z_]\w*)`, 'g'),
-  opencode: /\{(?<scope>env|file):(?<name>[^{}]+)\}/g,
+  'bare-braces': /\{(?<scope>env|file):(?<name>[^{}]+)\}/g,
 }
 const ONLY_REFERENCE = /^(?:\$?\{env:(\w+)\}|\$\{(\w+)\})$/
 

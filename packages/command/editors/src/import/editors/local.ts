@@ -7,12 +7,12 @@ import { type Draft, objectIn, textIn, wordsIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
 import { type Variables, withHome } from '../variables.ts'
 import { type Bridge, bridgeIn } from './bridges.ts'
-import { envFileAt, type Place } from './editor.ts'
+import { type EditorPlace, envFileAt } from './editor.ts'
 import { READ_ALWAYS, TOOL_LISTS, unreadIn } from './unread.ts'
 
 /** A table of servers, with what its editor defines. */
 export interface Surroundings {
-  readonly place: Place
+  readonly place: EditorPlace
   readonly variables: Variables
   /** Variables that the editor has besides those of its environment. */
   readonly loaded: Environment
@@ -39,12 +39,12 @@ export const readLocal = (
   const local = isJsonObject(server.command) ? { ...server.command, command: server.command.path ?? null } : server
   const words = wordsOf(local)
   if (words.length === 0) {
-    draft.skipped = place.editor === 'zed' ? 'only an extension of Zed knows its command' : withoutCommand(server)
+    draft.skipped = place.editor?.withoutCommand ?? withoutCommand(server)
     return
   }
   const pathOf = (text: string): string | undefined => {
     const path = variables.resolved(text)
-    return path === undefined ? undefined : resolve(place.workspace, withHome(path, place.environment))
+    return path === undefined ? undefined : resolve(place.workspace, withHome(path, place.machine.environment))
   }
   const envFile = textIn(local.envFile)
   const inFile = envFile === undefined ? {} : envFileAt(pathOf(envFile) ?? '')
@@ -72,7 +72,7 @@ export const readLocal = (
   draft.members.transport = 'stdio'
   draft.notes.push(LEFT_OUT_PROGRAM)
   const command = words.map((word) =>
-    variables.resolved(place.editor === 'vscode' ? withHome(word, place.environment) : word),
+    variables.resolved(place.editor?.expandsHome ? withHome(word, place.machine.environment) : word),
   )
   const folder = pathOf(textIn(local.cwd) ?? '')
   const known = command.map((word, at) => word ?? words[at] ?? '')
@@ -85,7 +85,7 @@ export const readLocal = (
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
   else {
     // The shell can stand in for an input of the editor. Codex passes on the variables in `env_vars`.
-    const outer = { ...loaded, ...place.environment }
+    const outer = { ...loaded, ...place.machine.environment }
     const named = [...given.map(([name]) => name), ...wordsIn(local.env_vars)].filter(
       (name) => outer[name] !== undefined,
     )

@@ -1,27 +1,46 @@
 /** Reads the MCP servers in the file of an editor. */
+
+import { join } from 'node:path'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
+import { type Disabled, EDITOR_NAMES, EDITORS, type EditorName, URL_MEMBERS } from '@rollcall/utils/editors'
+import { machineOf } from '../../machine.ts'
 import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'
-import { disabledIn } from './disabled.ts'
-import { type Editor, editorOf, loadedBy, originalOf, type Place, TABLES, variablesOf, workspaceOf } from './editor.ts'
+import { type EditorPlace, editorOf, loadedBy, originalOf, variablesOf, workspaceOf } from './editor.ts'
 import { readLocal, type Surroundings } from './local.ts'
 import { restrictionsIn } from './restrictions.ts'
 import { settingsAt } from './settings.ts'
 import { READ_ALWAYS, unreadIn } from './unread.ts'
 
-/** Gemini CLI prefers `httpUrl` to `url`. */
-const URLS = ['httpUrl', 'url', 'serverUrl']
-const READ_REMOTE = [...READ_ALWAYS, ...URLS, 'headers', 'http_headers', 'env_http_headers', 'bearer_token_env_var']
+const READ_REMOTE = [
+  ...READ_ALWAYS,
+  ...URL_MEMBERS,
+  'headers',
+  'http_headers',
+  'env_http_headers',
+  'bearer_token_env_var',
+]
 
 const isServer = (value: Json | undefined): boolean =>
-  isJsonObject(value) && ['command', ...URLS].some((member) => value[member] !== undefined)
+  isJsonObject(value) && ['command', ...URL_MEMBERS].some((member) => value[member] !== undefined)
 
-const isOfOpenCode = (table: JsonObject): boolean =>
-  Object.values(table).some((server) => /^(?:local|remote)$/.test(String(objectIn(server).type)) && isServer(server))
+/** Some files have their servers in this member, and others a table of them. */
+const MCP = 'mcp'
+
+const ownerOf = (table: string): EditorName | undefined =>
+  EDITOR_NAMES.find((name) => EDITORS[name].table === table && EDITORS[name].signs?.table)
+
+/** The order decides which of two servers of a name comes first, so it must not depend on the order of the editors. */
+const TABLES = [...new Set(Object.values(EDITORS).map(({ table }) => table))]
+  .filter((table) => table !== MCP)
+  .sort(
+    (one, other) =>
+      Number(ownerOf(one) !== undefined) - Number(ownerOf(other) !== undefined) || one.length - other.length,
+  )
 
 interface Table {
   readonly servers: JsonObject
-  readonly editor: Editor
+  readonly editor: EditorName | undefined
   /** The folder of a project of Claude Code. */
   readonly project?: string
 }
@@ -36,7 +55,15 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
   return tables.flatMap(({ servers, editor, project }) => {
     const workspace = project ?? workspaceOf(top, file)
     const holder = project === undefined ? undefined : objectIn(objectIn(top.projects)[project])
-    const place: Place = { editor, top, file, workspace, project: holder, environment }
+    const place: EditorPlace = {
+      editor: editor && EDITORS[editor],
+      top,
+      file,
+      original: originalOf(file),
+      workspace,
+      project: holder,
+      machine: machineOf(environment),
+    }
     const loaded = loadedBy(place)
     const surroundings = { place, loaded, isCallable: reading.isCallable, variables: variablesOf(place).with(loaded) }
     const [disabled, restrict] = [disabledIn(place, reading), restrictionsIn(place, reading)]
@@ -45,7 +72,7 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
     return Object.entries(reading.serversOf(servers, project)).map(([name, value]) => {
       const [draft, server] = [reading.draft(name), objectIn(value)]
       draft.project = project
-      draft.editor = editor === 'unknown' ? undefined : editor
+      draft.editor = editor
       const isOff = [server, objectIn(servers[name])].some((one) => one.disabled === true || one.enabled === false)
       draft.skipped = isOff ? 'it is disabled' : disabled(name)
       if (draft.skipped !== undefined) return draft
@@ -60,18 +87,36 @@ export const fromEditor = (top: JsonObject, reading: Reading): readonly Draft[] 
   })
 }
 
+/** Finds the servers that an editor has turned off outside their own entries, also in its other files. */
+const disabledIn = (place: EditorPlace, reading: Reading): Disabled => {
+  const read = (...path: string[]): JsonObject => {
+    const settings = settingsAt(join(...path), reading)
+    if (typeof settings !== 'string') return settings
+    reading.notes.add(`may have servers that are disabled in a file that cannot be read: ${settings}`)
+    return {}
+  }
+  const all = Object.values(EDITORS).flatMap(
+    (editor) => editor.disabledIn?.(place, read, editor === place.editor) ?? [],
+  )
+  return (name) => all.map((disabled) => disabled(name)).find((cause) => cause !== undefined)
+}
+
 const tablesIn = (top: JsonObject, file: string): readonly Table[] => {
   const usual = editorOf(top, file)
+  const byEntries = (table: string, servers: JsonObject): EditorName | undefined => {
+    const entries = Object.values(servers).filter(isServer).map(objectIn)
+    return EDITOR_NAMES.find((name) => EDITORS[name].signs?.entries?.(table, entries))
+  }
   const named = (holder: Json | undefined): Table[] =>
-    Object.entries(TABLES).flatMap(([name, editor]) => {
-      const servers = objectIn(holder)[name]
-      if (!isJsonObject(servers)) return []
-      return [{ servers, editor: name === 'servers' && isOfOpenCode(servers) ? 'opencode' : (editor ?? usual) }]
+    TABLES.flatMap((table) => {
+      const servers = objectIn(holder)[table]
+      return isJsonObject(servers) ? [{ servers, editor: byEntries(table, servers) ?? ownerOf(table) ?? usual }] : []
     })
-  const mcp = objectIn(top.mcp)
+  const mcp = objectIn(top[MCP])
+  const ofMcp = byEntries(MCP, mcp)
   const tables: Table[] = [
-    ...[top, objectIn(top.settings).mcp, objectIn(objectIn(top.customizations).vscode).mcp].flatMap(named),
-    ...(isOfOpenCode(mcp) ? [{ servers: mcp, editor: 'opencode' as const }] : named(mcp)),
+    ...[top, ...Object.values(EDITORS).flatMap((editor) => editor.holdersIn?.(top) ?? [])].flatMap(named),
+    ...(ofMcp === undefined ? named(mcp) : [{ servers: mcp, editor: ofMcp }]),
     ...Object.entries(objectIn(top.projects)).flatMap(([project, holder]) =>
       named(holder).map((table) => ({ ...table, project })),
     ),
@@ -83,7 +128,7 @@ const tablesIn = (top: JsonObject, file: string): readonly Table[] => {
 
 const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings): void => {
   Object.assign(draft.members, { protocol: 'mcp', summary: textIn(server.description) })
-  const url = URLS.map((member) => textIn(server[member])).find((text) => text !== undefined)
+  const url = URL_MEMBERS.map((member) => textIn(server[member])).find((text) => text !== undefined)
   if (url === undefined || (server.type === 'stdio' && server.command !== undefined)) {
     readLocal(draft, server, surroundings)
     return

@@ -1,12 +1,12 @@
 /** Names the members of a server that have no effect. Without its arguments, a server may allow more than its user meant. */
 import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
+import { spelled } from '@rollcall/utils/editors'
 
 /** What is read of a server of any kind. */
 export const READ_ALWAYS: readonly string[] = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
 
-/** The members are those of Gemini CLI, Codex and Windsurf. */
-export const SHOWING: readonly string[] = ['includeTools', 'enabled_tools']
-export const HIDING: readonly string[] = ['excludeTools', 'disabled_tools', 'disabledTools']
+export const SHOWING = spelled('showing')
+export const HIDING = spelled('hiding')
 export const TOOL_LISTS: readonly string[] = [...SHOWING, ...HIDING]
 
 const LISTS = ['args', ...TOOL_LISTS]

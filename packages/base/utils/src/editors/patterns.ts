@@ -1,8 +1,6 @@
 /** The patterns with which editors name tools: the name of a server in some form, that of a tool, and wildcards. */
-import { cutText, type Json } from '@rollcall/protocol'
-import { type Draft, objectsIn, textIn } from '../found.ts'
-
-const RULE_CHARS_MAX = 120
+import type { Restricted } from './editor.ts'
+import { type Json, objectsIn, textIn } from './values.ts'
 
 /** Models take only these characters in the name of a tool, so editors replace the others. */
 export const plainName = (name: string): string => name.replace(/[^\w-]/g, '_')
@@ -22,14 +20,10 @@ export const mayMatch = (pattern: string, prefix: string): boolean => {
 }
 
 /** @param prefix what the editor puts before the tools of this server. */
-export const deny = (draft: Draft, pattern: string, prefix: string, where: string): void => {
+export const deny = (draft: Restricted, pattern: string, prefix: string, where: string): void => {
   if (!mayMatch(pattern, prefix)) return
   if (pattern.endsWith('*') && matches(pattern, prefix)) draft.withheld ??= `${where} forbids all its tools`
   draft.hidden.push((tool) => matches(pattern, prefix + tool) || matches(pattern, prefix + plainName(tool)))
-}
-
-export const withhold = (draft: Draft, rule: string, where: string): void => {
-  draft.withheld ??= `rollcall cannot apply ${cutText(rule, RULE_CHARS_MAX)} in ${where}`
 }
 
 /**
@@ -38,7 +32,7 @@ export const withhold = (draft: Draft, rule: string, where: string): void => {
  * @param prefixOf returns what the editor puts before the tools of a server.
  */
 export const hideHooked = (
-  draft: Draft,
+  draft: Restricted,
   hooks: Json | undefined,
   prefixOf: (server: string) => string,
   where: string,
@@ -54,7 +48,7 @@ export const hideHooked = (
         draft.hidden.push((tool) => watched.test(prefix + plainName(tool)))
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error
-      withhold(draft, `the hook for ${matcher}`, where)
+      draft.withhold(`the hook for ${matcher}`, where)
     }
   }
 }
