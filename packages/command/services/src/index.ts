@@ -18,9 +18,8 @@ export { createKey, entityKey, watcherKey } from './key-files/entity-key.ts'
 export { keyView, proofFor, signsFor } from './key-files/identity.ts'
 export { type ProfileOptions, profileFields, withProfileOptions } from './key-files/profile-options.ts'
 export { showService } from './owners/service-info.ts'
-export { serviceRemove } from './owners/service-remove.ts'
-export { rulesOf } from './rules/rules.ts'
-export { serviceDisable } from './rules/service-disable.ts'
+export { removeService } from './owners/service-remove.ts'
+export { disableService, rulesOf } from './rules/rules.ts'
 export {
   callsInWords,
   countsInWords,

@@ -178,8 +178,7 @@ export class Cluster {
   /** The rule comes first, so that its tool never runs. */
   async #prepareShop(): Promise<readonly Run[]> {
     for (const holder of ['watcher', 'editor'] as const) await this.#team.tokenOf(holder)
-    const rule = [`${TEAM}/inventory:${REFUSED_TOOL}`, '--reason', 'to show what a rule does']
-    await this.#team.run(['service', 'disable', ...rule, '--no-strict'], 'watcher')
+    await this.#team.disableService(`${TEAM}/inventory:${REFUSED_TOOL}`, 'to show what a rule does')
     return Promise.all([...SHOP_AGENTS.map((name, at) => this.#demo.shopAgent(name, at + 1)), this.#demo.a2aAgent()])
   }
 

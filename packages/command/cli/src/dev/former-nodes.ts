@@ -17,8 +17,7 @@ export const removeFormerNodes = async (
       self !== true && !names.includes(name) && /^node-\d+$/.test(name) && existsSync(join(dataDir, name)),
   )
   for (const { name, node_id: id } of former) {
-    // The nodes that are left may be no majority.
-    await team.run(['cluster', 'remove', id, '--no-strict'])
+    await team.removeNode(id)
     // A removed node cannot return, so a later start with more nodes needs a new one in its place.
     const aside = join(dataDir, `${name}.removed`)
     rmSync(aside, { recursive: true, force: true })

@@ -98,7 +98,7 @@ export class ImportWatcher {
       const { services } = await client.services({ developer: TEAM, limit: SERVICES_MAX })
       const left = services.filter(({ name }) => gone.includes(name))
       const empty = left.filter(({ counts }) => counts.total + counts.stopped === 0)
-      await Promise.allSettled(empty.map(({ name }) => team.run(['service', 'remove', `${TEAM}/${name}`], 'watcher')))
+      await Promise.allSettled(empty.map(({ name }) => team.removeService(`${TEAM}/${name}`)))
       if (left.length > 0) return
     }
     this.#tidied = current

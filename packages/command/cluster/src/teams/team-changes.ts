@@ -1,20 +1,38 @@
 /** Creates and removes teams with the cluster key. A repetition completes what an interruption has left. */
 import type { ConfirmationJson } from '@rollcall/answers'
 import { DeveloperClient, RollcallError } from '@rollcall/client'
-import type { Connection, DataOptions } from '@rollcall/connection'
+import { type Connection, clusterKey, type DataOptions } from '@rollcall/connection'
 import type { DeveloperId, JsonObject, Signer } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'
 import { CommandError, EXIT } from '@rollcall/terminal'
 import { decideAll, submitDecision } from '../decisions/decide.ts'
 import { bannedIds } from '../decisions/unknown-subjects.ts'
 import { listClusterTokens, revokeClusterToken } from '../tokens/cluster-tokens.ts'
-import { type ListedTeam, type TeamKeyOptions, teamKey } from '../tokens/team-keys.ts'
+import { type ListedTeam, listTeams, type TeamKeyOptions, teamKey } from '../tokens/team-keys.ts'
 
-export interface PreparedTeam {
+export interface Team {
   readonly id: DeveloperId
   readonly name: string
   readonly isNew: boolean
+}
+
+export interface PreparedTeam extends Team {
   create(): Promise<void>
+}
+
+/** @throws CommandError if the name or the key is taken. */
+export const createTeam = async (
+  terminal: Terminal,
+  connection: Connection,
+  name: string,
+  options: TeamKeyOptions,
+): Promise<Team> => {
+  await clusterKey(connection, options)
+  const teams = await terminal.progress('creating', listTeams(connection))
+  const { create, ...team } = await prepareTeam(terminal, connection, name, options, teams)
+  terminal.ifUnfinished('Repeat the command, which completes the team.')
+  await create()
+  return team
 }
 
 /** Changes nothing. @throws CommandError if the name or the key is taken. */

@@ -1,10 +1,9 @@
 import type { Invocation } from '@rollcall/connection'
-import { clusterKey, withDataOptions } from '@rollcall/connection'
-import type { DeveloperId } from '@rollcall/protocol'
+import { withDataOptions } from '@rollcall/connection'
 import type { Terminal } from '@rollcall/terminal'
 import type { Command } from 'commander'
-import { listTeams, type TeamKeyOptions, withTeamName } from '../tokens/team-keys.ts'
-import { prepareTeam } from './team-changes.ts'
+import { type TeamKeyOptions, withTeamName } from '../tokens/team-keys.ts'
+import { createTeam, type Team } from './team-changes.ts'
 
 /** `rollcall team create`: makes a managed team. A repetition completes what is missing. */
 export const teamCreate = (command: Command) => {
@@ -13,25 +12,11 @@ export const teamCreate = (command: Command) => {
     'key file that already owns services; it becomes this team, and they keep their ids',
   )
   return async ({ terminal, connection }: Invocation, name: string, options: TeamKeyOptions): Promise<undefined> => {
-    await clusterKey(connection, options)
-    const team = await prepareTeam(
-      terminal,
-      connection,
-      name,
-      options,
-      await terminal.progress('creating', listTeams(connection)),
-    )
-    terminal.ifUnfinished('Repeat the command, which completes the team.')
-    await team.create()
-    print(terminal, team, options)
+    print(terminal, await createTeam(terminal, connection, name, options), options)
   }
 }
 
-const print = (
-  terminal: Terminal,
-  { id, name, isNew }: { readonly id: DeveloperId; readonly name: string; readonly isNew: boolean },
-  { data, fromKey }: TeamKeyOptions,
-): void => {
+const print = (terminal: Terminal, { id, name, isNew }: Team, { data, fromKey }: TeamKeyOptions): void => {
   terminal.result({
     json: { name, developer_id: id, created: isNew },
     quiet: [id],

@@ -4,11 +4,11 @@ import { formatTeamToken, parseTeamToken, type Scope, type Selection } from '@ro
 import type { Terminal } from '@rollcall/terminal'
 import { UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
-import { mintClusterToken, notesOn } from '../tokens/new-token.ts'
+import { type Minted, mintClusterToken, notesOn } from '../tokens/new-token.ts'
 import { findParent, type Parent } from '../tokens/parent.ts'
 import { findTeam, type TeamKeyOptions, teamKey, withTeamName } from '../tokens/team-keys.ts'
 
-interface Options extends TeamKeyOptions {
+export interface TeamTokenOptions extends TeamKeyOptions {
   readonly note: string
   readonly scope?: readonly Scope[]
   readonly tools?: Selection
@@ -16,6 +16,15 @@ interface Options extends TeamKeyOptions {
   readonly compose?: string
   /** False with --no-key. */
   readonly key?: boolean
+}
+
+export interface TeamToken {
+  readonly minted: Minted
+  /** The text to hand over. Unlike `minted.token`, it can carry the key of the team. */
+  readonly token: string
+  readonly hasKey: boolean
+  /** The folder of a watcher into which the token was written, if `compose` asked for one. */
+  readonly folder: string | undefined
 }
 
 /** The team by its id or its name, and its key if the new token gets it. */
@@ -47,34 +56,12 @@ export const teamToken = (command: Command) => {
     )
     .option('--no-key', 'leave out the key of the team, for a deployment that has the secret of one service')
     .option('--from-key <file>', 'key of a team that was created with --from-key')
-  return async ({ terminal, connection }: Invocation, name: string, options: Options): Promise<undefined> => {
-    const { note, expires, tools } = options
-    const given = tools === undefined ? options.scope : limitedScopes(options.scope)
-    const parent = await findParent(terminal, connection, options, given?.includes('mint') === true)
-    const scopes = given ?? usualScopesUnder(parent)
-    const wantsKey = options.key !== false && scopes.includes('register')
-    const { team, seed } = parent
-      ? ofParent(terminal, parent, name, wantsKey)
-      : await ofClusterKey(connection, name, options, wantsKey)
-    const folder = options.compose === undefined ? undefined : terminal.path(options.compose, '--compose')
-    if (folder !== undefined && !scopes.includes('register'))
-      throw new UsageError('a watcher needs the scope register.')
-    const writeWatcher =
-      folder &&
-      (await (await import('../machines/watcher-folder.ts')).prepareWatcherFolder(terminal, connection, folder, name))
-    const minted = await mintClusterToken(terminal, connection, parent ?? options, {
-      scopes,
-      teams: [team],
-      lifetimeMs: expires,
-      note,
-      tools,
-    })
-    const token = seed === undefined ? minted.token : formatTeamToken({ token: minted.token, team: name, seed })
+  return async ({ terminal, connection }: Invocation, name: string, options: TeamTokenOptions): Promise<undefined> => {
+    const { minted, token, hasKey, folder } = await createTeamToken(terminal, connection, name, options)
     const until = minted.expires_at === undefined ? '' : ` until ${minted.expires_at}`
-    if (writeWatcher) {
-      await writeWatcher(token)
+    if (folder !== undefined) {
       return void terminal.result({
-        json: { ...minted, token: undefined, team: name, has_key: seed !== undefined, folder },
+        json: { ...minted, token: undefined, team: name, has_key: hasKey, folder },
         quiet: [folder],
         human: [`wrote ${folder}, with the token ${minted.id} of ${name}${until}`],
         notes: [
@@ -84,16 +71,48 @@ export const teamToken = (command: Command) => {
       })
     }
     await terminal.secret({
-      json: { ...minted, token, team: name, has_key: seed !== undefined },
+      json: { ...minted, token, team: name, has_key: hasKey },
       quiet: [token],
       human: [token],
       notes: [
-        `token ${minted.id} may ${scopes.join(', ')} for ${name}${until}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
+        `token ${minted.id} may ${minted.scopes.join(', ')} for ${name}${until}; it is not shown again. Clients read it from ROLLCALL_TOKEN`,
         ...notesOn(minted),
-        ...(note === '' ? ['it has no --note, so the audit log will show only its id'] : []),
+        ...(options.note === '' ? ['it has no --note, so the audit log will show only its id'] : []),
       ],
     })
   }
+}
+
+/** Signs with the user's parent token if there is one, and otherwise with the cluster key. */
+export const createTeamToken = async (
+  terminal: Terminal,
+  connection: Connection,
+  name: string,
+  options: TeamTokenOptions,
+): Promise<TeamToken> => {
+  const { note, expires, tools } = options
+  const given = tools === undefined ? options.scope : limitedScopes(options.scope)
+  const parent = await findParent(terminal, connection, options, given?.includes('mint') === true)
+  const scopes = given ?? usualScopesUnder(parent)
+  const wantsKey = options.key !== false && scopes.includes('register')
+  const { team, seed } = parent
+    ? ofParent(terminal, parent, name, wantsKey)
+    : await ofClusterKey(connection, name, options, wantsKey)
+  const folder = options.compose === undefined ? undefined : terminal.path(options.compose, '--compose')
+  if (folder !== undefined && !scopes.includes('register')) throw new UsageError('a watcher needs the scope register.')
+  const writeWatcher =
+    folder &&
+    (await (await import('../machines/watcher-folder.ts')).prepareWatcherFolder(terminal, connection, folder, name))
+  const minted = await mintClusterToken(terminal, connection, parent ?? options, {
+    scopes,
+    teams: [team],
+    lifetimeMs: expires,
+    note,
+    tools,
+  })
+  const token = seed === undefined ? minted.token : formatTeamToken({ token: minted.token, team: name, seed })
+  if (writeWatcher) await writeWatcher(token)
+  return { minted, token, hasKey: seed !== undefined, folder }
 }
 
 const usualScopesUnder = (parent: Parent | undefined): readonly Scope[] => {
@@ -107,7 +126,7 @@ const usualScopesUnder = (parent: Parent | undefined): readonly Scope[] => {
 const ofClusterKey = async (
   connection: Connection,
   name: string,
-  options: Options,
+  options: TeamTokenOptions,
   wantsKey: boolean,
 ): Promise<ForTeam> => {
   const { id: keyId, seed } = await teamKey(connection, name, options)

@@ -1,5 +1,5 @@
 /** Reads and changes the rules of services. */
-import type { RuleListJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
+import type { ConfirmationJson, RuleListJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError, type RuleChange } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
 import { adminClient, adminToken, reportRestriction, type StrictOptions } from '@rollcall/connection'
@@ -32,37 +32,73 @@ const remedyOf = ({ action }: RuleChange): string =>
     ? `If the name is mistyped, take this rule back with ${UNDOING[action]}, and set the right one. To set a rule in advance, pass --no-strict.`
     : ''
 
-/** Prints all rules that the service has afterwards. @param done what the change has done, in words. */
+export interface DisableOptions extends ConfirmOptions {
+  readonly reason?: string
+}
+
+/** What a change has done, and all rules that the service has afterwards. */
+export type ChangedRules = RuleOutcomeJson & ServiceRulesJson & ConfirmationJson
+
+const tokenForRules = (connection: Connection): Promise<string> =>
+  adminToken(connection, 'Changing a rule', 'the token of its team or an admin token')
+
+const sendChange = (
+  terminal: Terminal,
+  client: RollcallClient,
+  change: RuleChange,
+  token: string,
+): Promise<ChangedRules> =>
+  terminal.change(`changed the rules of ${change.target}`, client.changeRules(change, token), ({ changed }) => changed)
+
+/** Asks a user at a terminal first, if the target matches nothing. */
+export const disableService = async (
+  terminal: Terminal,
+  connection: Connection,
+  target: string,
+  { reason = '', yes }: DisableOptions,
+): Promise<ChangedRules> => {
+  const token = await tokenForRules(connection)
+  const client = adminClient(connection, token)
+  if (canAsk(terminal) && !yes) await askIfUnmatched(terminal, connection, token, target)
+  return sendChange(terminal, client, { action: 'disable', target, reason }, token)
+}
+
+/** Makes any other change, and reports it. Returns the exit code. */
 export const changeRules = async (
   terminal: Terminal,
   connection: Connection,
   change: RuleChange,
   done: string,
-  options: StrictOptions & ConfirmOptions = {},
+  options: StrictOptions = {},
 ): Promise<number> => {
-  const token = await adminToken(connection, 'Changing a rule', 'the token of its team or an admin token')
+  const token = await tokenForRules(connection)
   const client = adminClient(connection, token)
-  if (change.action === 'disable' && canAsk(terminal) && !options.yes)
-    await askIfUnmatched(terminal, connection, token, change.target)
-  const answer = await terminal.change(
-    `changed the rules of ${change.target}`,
-    client.changeRules(change, token),
-    ({ changed }) => changed,
-  )
+  const answer = await sendChange(terminal, client, change, token)
+  const code = reportRules(terminal, change, answer, done, options)
+  if (change.action === 'allow' && !terminal.json) await warnOfUnoffered(terminal, client, answer)
+  return code
+}
+
+/** Prints all rules that the service has after a change. @param done what the change has done, in words. */
+export const reportRules = (
+  terminal: Terminal,
+  change: RuleChange,
+  answer: ChangedRules,
+  done: string,
+  options: StrictOptions,
+): number => {
   const [lines, unmatched] = [facts(ruleFacts(answer)), whyWithoutEffect(change, answer)]
   // An allow in advance is true as it stands, and the node has warned of its name.
   const first =
     unmatched === undefined || change.action === 'allow' || change.action === 'add_watchers' ? done : unmatched
   const human = [first, ...(lines.length > 0 ? ['', ...lines] : [])]
-  const code = reportRestriction(terminal, options, {
+  return reportRestriction(terminal, options, {
     json: answer,
     quiet: [change.target],
     human,
     spread: answer.changed ? answer : {},
     unmatched: unmatched === undefined ? undefined : { message: unmatched, remedy: remedyOf(change) },
   })
-  if (change.action === 'allow' && !terminal.json) await warnOfUnoffered(terminal, client, answer)
-  return code
 }
 
 /** A node that cannot tell must not hold up a disable. */
@@ -80,7 +116,7 @@ const askIfUnmatched = async (
 
 const whyWithoutEffect = (
   { action, names = [] }: RuleChange,
-  { changed, service, unmatched, unmatched_names: missed = [] }: RuleOutcomeJson & ServiceRulesJson,
+  { changed, service, unmatched, unmatched_names: missed = [] }: ChangedRules,
 ): string | undefined => {
   if (!changed) return `nothing was changed: ${service} has no such rule`
   const removed = names.filter((name) => !missed.includes(name))

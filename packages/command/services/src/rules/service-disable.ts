@@ -1,12 +1,8 @@
 import type { Invocation } from '@rollcall/connection'
 import { type StrictOptions, withStrictOption, withTokenOption } from '@rollcall/connection'
-import { type ConfirmOptions, withYesOption } from '@rollcall/terminal'
+import { withYesOption } from '@rollcall/terminal'
 import type { Command } from 'commander'
-import { changeRules } from './rules.ts'
-
-interface Options extends StrictOptions, ConfirmOptions {
-  readonly reason?: string
-}
+import { type DisableOptions, disableService, reportRules } from './rules.ts'
 
 /** `rollcall service disable`: stops the calls of a tool, a service or a team at all nodes. */
 export const serviceDisable = (command: Command) => {
@@ -14,10 +10,12 @@ export const serviceDisable = (command: Command) => {
     .argument('<service>', 'TEAM/NAME, TEAM/NAME:TOOL with * for any characters, or TEAM/*')
     .option('--reason <text>', 'shown to callers and readers')
   withYesOption(withStrictOption(command))
-  return (
+  return async (
     { terminal, connection }: Invocation,
     target: string,
-    { reason = '', ...options }: Options,
-  ): Promise<number> =>
-    changeRules(terminal, connection, { action: 'disable', target, reason }, `disabled ${target}`, options)
+    options: DisableOptions & StrictOptions,
+  ): Promise<number> => {
+    const answer = await disableService(terminal, connection, target, options)
+    return reportRules(terminal, { action: 'disable', target }, answer, `disabled ${target}`, options)
+  }
 }
