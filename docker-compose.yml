@@ -71,7 +71,7 @@ x-token: &token
   ROLLCALL_TOKEN: ${ROLLCALL_DEMO_TOKEN:-}
   ROLLCALL_TOKEN_FILE: /demo/token
 
-# container.js serves the tools of the demo on a port, and runs `rollcall` with its other arguments. For a server of your
+# demo-container.js serves the tools of the demo on a port, and runs `rollcall` with its other arguments. For a server of your
 # own, write `rollcall run --url URL -- COMMAND`.
 x-agent: &agent
   <<: *container
@@ -92,7 +92,7 @@ x-instance: &instance
   # An instance needs only the secret. The demo shares the volume of the owner for it; pass it as a variable instead.
   volumes: ["checkout:/data:ro", "demo-token:/demo:ro"]
   command:
-    - ROLLCALL_SERVICE=$$(cat /data/secret) exec node /app/packages/command/cli/dist/dev/container.js checkout 7003
+    - ROLLCALL_SERVICE=$$(cat /data/secret) exec node /app/packages/command/cli/dist/demo-container.js checkout 7003
       run --url http://$$(hostname):7003/mcp --category demo
 
 services:
@@ -188,7 +188,7 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-a:8080,http://node-b:8080,http://node-c:8080
     command:
-      - exec node /app/packages/command/cli/dist/dev/container.js inventory 7001
+      - exec node /app/packages/command/cli/dist/demo-container.js inventory 7001
         run --name inventory --url http://demo-agent-1:7001/mcp --category demo --tags demo,first
         --summary 'Knows the products of the shop and their stock'
 
@@ -200,7 +200,7 @@ services:
       ROLLCALL_KEY: /data/key.json
       ROLLCALL_REGISTRY_URL: http://node-b:8080,http://node-c:8080,http://node-a:8080
     command:
-      - exec node /app/packages/command/cli/dist/dev/container.js shipping 7002
+      - exec node /app/packages/command/cli/dist/demo-container.js shipping 7002
         run --name shipping --url http://demo-agent-2:7002/mcp --category demo --tags demo,second
         --summary 'Quotes prices and delivery times for parcels'
 

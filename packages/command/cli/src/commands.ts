@@ -3,6 +3,7 @@
 import { COMMANDS as CLUSTER } from '@rollcall/cluster/commands'
 import type { LoadVerb } from '@rollcall/connection'
 import { COMMANDS as CONNECTION } from '@rollcall/connection/commands'
+import { COMMANDS as DEV } from '@rollcall/dev/commands'
 import { COMMANDS as EDITORS } from '@rollcall/editors/commands'
 import { COMMANDS as RUN } from '@rollcall/run/commands'
 import { COMMANDS as SERVICES } from '@rollcall/services/commands'
@@ -11,7 +12,7 @@ import type { Commands } from './program/program.ts'
 
 export const COMMANDS: Commands<LoadVerb> = {
   'Commands:': {
-    dev: async () => (await import('./dev/command.ts')).dev,
+    dev: DEV.dev,
     import: EDITORS.importFiles,
     connect: EDITORS.connect,
     run: RUN.run,

@@ -1,10 +1,10 @@
 /**
- * Entry point of the demo containers in docker-compose.yml: `node container.js NAME PORT run …` serves a service of the demo,
+ * Entry point of the demo containers in docker-compose.yml: `node demo-container.js NAME PORT run …` serves a service of the demo,
  * and runs the command in the same process.
  */
-import { main } from '../main.ts'
-import { SHOP, type ShopName } from './shop.ts'
-import { serveShop } from './shop-server.ts'
+
+import { SHOP, type ShopName, serveShop } from '@rollcall/dev'
+import { main } from './main.ts'
 
 const [name = '', port, ...args] = process.argv.slice(2)
 if (!Object.hasOwn(SHOP, name)) throw new Error(`unknown service ${name}; expected one of ${Object.keys(SHOP)}`)

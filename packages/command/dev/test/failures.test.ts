@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { because } from '@rollcall/protocol'
-import { failureFinder } from '../src/dev/failures.ts'
+import { failureFinder } from '../src/failures.ts'
 
 const reportOf = (name, failure) => [{ entities: new Map([[name, { name, status: 'inactive', failure }]]) }]
 

@@ -4,8 +4,8 @@ import { readFileSync, symlinkSync } from 'node:fs'
 import { test } from 'node:test'
 import { until } from '../../../../test/e2e/support/wait.ts'
 import { isRunning } from '../../../calls/calls/test/nodes/support/servers.ts'
-import { Child } from '../src/dev/child.ts'
-import { atDesk } from './command.ts'
+import { atDesk } from '../../cli/test/command.ts'
+import { Child } from '../src/child.ts'
 
 const HANGS = `process.on('SIGTERM', () => {}); console.log(process.pid); setInterval(() => {}, 1000)`
 
@@ -13,7 +13,7 @@ test('a child of dev that ignores SIGTERM is killed after dev was', (t) =>
   atDesk(async (desk) => {
     const logFile = desk.path('child.log')
     const init = { name: 'child', args: ['-e', HANGS], env: {}, logFile }
-    const script = `import { Child } from ${JSON.stringify(new URL('../src/dev/child.ts', import.meta.url))}
+    const script = `import { Child } from ${JSON.stringify(new URL('../src/child.ts', import.meta.url))}
       new Child(${JSON.stringify(init)})
       console.log('started')`
     // The guard then counts its seconds at once.

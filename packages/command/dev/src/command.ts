@@ -1,8 +1,8 @@
 import type { Invocation } from '@rollcall/connection'
 import { collect, UsageError } from '@rollcall/terminal'
 import { type Command, InvalidArgumentError } from 'commander'
-import type { ClusterOptions } from '../dev/cluster.ts'
-import { DEFAULT_DATA } from '../dev/files.ts'
+import type { ClusterOptions } from './cluster.ts'
+import { DEFAULT_DATA } from './files.ts'
 
 const NODES_MAX = 20
 const AGENTS_MAX = 100
@@ -61,7 +61,7 @@ export const dev = (command: Command) => {
     const data = terminal.path(options.data, '--data')
     const followed =
       given.import &&
-      new (await import('../dev/followed-import.ts')).FollowedImport(terminal, {
+      new (await import('./followed-import.ts')).FollowedImport(terminal, {
         files: given.import,
         start: given.start === true,
         ports,
@@ -70,7 +70,7 @@ export const dev = (command: Command) => {
       })
     await followed?.open()
     // Imported on demand: other commands start faster without the mesh.
-    const { Cluster } = await import('../dev/cluster.ts')
+    const { Cluster } = await import('./cluster.ts')
     return new Cluster({ ...options, followed, data }).run()
   }
 }
