@@ -72,6 +72,7 @@ export const copyLibrary = (target: string, declarations: readonly string[] = []
 
   const exports: Record<string, object> = {}
   for (const [name, entry] of Object.entries(entriesOf('client'))) {
+    if (name === './internal') continue
     const [types, code] = [placeOf('client', entry.types), placeOf('client', entry.default)]
     write(types)
     write(code)

@@ -436,13 +436,7 @@ export class RollcallClient extends CallClient {
     const ends = JSON.stringify(reported)
     const signature = formatSignature(this.#requireSigner().sign(taskEndsBytes(instance, ends)))
     const body = JSON.stringify({ instance, ends, signature })
-    const registries = this.#failover.inOrder
-    for (const registry of registries) {
-      this.#failover.prefer(registry)
-      const outcome = await this.#failover.request({ method: 'POST', path: TASK_ENDS_PATH, body })
-      if (outcome.ok) return
-      if (outcome.error.http !== 404 || registry === registries.at(-1)) throw outcome.error
-    }
+    await this.#send({ method: 'POST', path: TASK_ENDS_PATH, body, isNewRoute: true })
   }
 
   async #change<T>(method: 'POST' | 'PUT', path: string, body: object, adminToken?: string): Promise<T> {

@@ -134,6 +134,12 @@ describe('failover', () => {
     assert.equal(codeOf(await failover.request({ method: 'POST', path: '/v1/entities', body: '{}' })), 'timeout')
   })
 
+  test('a route that older nodes lack is asked of each registry once', async () => {
+    const { failover, asked } = setUp({ 'http://a': rejection('not_found'), 'http://b': rejection('not_found') })
+    assert.equal(codeOf(await failover.request({ ...get, isNewRoute: true })), 'not_found')
+    assert.deepEqual(asked, ['http://a', 'http://b'])
+  })
+
   test('an aborted signal rejects the call with its reason', async () => {
     const { failover } = setUp({ 'http://a': 'silent', 'http://b': Response.json({}) })
     const control = new AbortController()

@@ -6,7 +6,9 @@ import { CALL_LIMITS, callFailureIn, type JsonObject, Lines, parseCallJson } fro
 import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
 import { chunksOf, type Fetch, reasonOf } from '../http/exchange.ts'
-import { type Failover, NEVER_CONNECTED, summary } from '../http/failover.ts'
+import { type Failover, summary } from '../http/failover.ts'
+import type { NodeAttempt } from '../http/node-loop.ts'
+import { isUnsent } from '../http/unsent.ts'
 import { Watchdog } from '../http/watchdog.ts'
 
 export interface CallRequest {
@@ -60,43 +62,56 @@ export class CallTransport {
 
   /** Returns the first line for which `isLast` returns true. @throws RollcallError with `ran`, or the reason of the signal. */
   async send(request: CallRequest, isLast: (line: Line) => boolean = () => true): Promise<Line> {
-    const failures: RollcallError[] = []
-    for (const registry of await this.nodes(request.signal)) {
-      let hasAnswered = false
-      try {
-        let last: Line | undefined
-        // Reading to the end keeps the connection for the next call.
-        for await (const line of this.lines(registry, request)) {
-          hasAnswered = true
-          if (isLast(line)) last = line
-        }
-        if (last !== undefined) return last
-        throw brokenCall(registry, 'the answer has no result')
-      } catch (error) {
-        if (hasAnswered || !(error instanceof RollcallError) || error.ran !== 'no' || !OF_NODE.has(error.code))
-          throw error
-        failures.push(error)
-      }
-    }
-    throw withRan(summary(failures), 'no')
+    await this.#findLiveNode(request.signal)
+    const result = await this.#init.failover.loop.send({
+      isRepeatable: false,
+      attempt: (registry) => this.#attempt(registry, request, isLast),
+    })
+    if (result.outcome === 'answered') return result.value
+    throw result.outcome === 'stopped' ? result.failure : withRan(summary(result.failures), 'no')
   }
 
-  /** Returns the nodes in the order in which to try them. A call that goes to one which hangs could not be repeated. */
-  async nodes(signal: AbortSignal | undefined): Promise<readonly string[]> {
+  async #attempt(
+    registry: string,
+    request: CallRequest,
+    isLast: (line: Line) => boolean,
+  ): Promise<NodeAttempt<Line, RollcallError>> {
+    let hasAnswered = false
+    try {
+      let last: Line | undefined
+      // Reading to the end keeps the connection for the next call.
+      for await (const line of this.lines(registry, request)) {
+        hasAnswered = true
+        if (isLast(line)) last = line
+      }
+      if (last !== undefined) return { outcome: 'answered', value: last }
+      throw brokenCall(registry, 'the answer has no result')
+    } catch (error) {
+      if (!(error instanceof RollcallError)) throw error
+      const mayHaveRun = hasAnswered || error.ran !== 'no'
+      return { outcome: 'failed', failure: error, mayHaveRun, isOfNode: OF_NODE.has(error.code) }
+    }
+  }
+
+  /** Returns the node at which to open a stream. */
+  async node(signal: AbortSignal | undefined): Promise<string> {
+    await this.#findLiveNode(signal)
+    return this.#init.failover.current
+  }
+
+  /** Puts a node first that has just answered. A call that goes to one which hangs could not be repeated. */
+  async #findLiveNode(signal: AbortSignal | undefined): Promise<void> {
     const { failover, clock } = this.#init
     if (failover.registries.length > 1 && clock.monotonicMs() - this.#heardMs > FRESH_MS) {
       const asked = await failover.request({ method: 'GET', path: '/ready', signal })
       // A node that is not ready for everything may still pass calls.
       if (!asked.ok && asked.error.http === undefined) throw withRan(asked.error, 'no')
     }
-    return failover.inOrder
   }
 
   /** Lets the next request begin at the node after this one. */
   leave(registry: string): void {
-    const { failover } = this.#init
-    failover.prefer(registry)
-    failover.prefer(failover.inOrder[1] ?? registry)
+    this.#init.failover.loop.leave(registry)
     this.#heardMs = Number.NEGATIVE_INFINITY
   }
 
@@ -109,7 +124,7 @@ export class CallTransport {
       const posted = body !== undefined && { method: 'POST', headers: { 'content-type': 'application/json' }, body }
       const response = await fetch(registry + path, { ...posted, redirect: 'error', signal: watchdog.signal })
       if (!response.ok || response.body === null) throw refusalIn(response, await response.text(), registry)
-      failover.prefer(registry)
+      failover.loop.prefer(registry)
       const [decoder, lines] = [new TextDecoder(), new Lines(LINE_CHARS_MAX)]
       for await (const chunk of chunksOf(response.body)) {
         watchdog.restart(silenceMs)
@@ -120,7 +135,7 @@ export class CallTransport {
       }
     } catch (error) {
       signal?.throwIfAborted()
-      const failure = errorOf(error, registry, watchdog.signal.aborted)
+      const failure = errorOf(error, registry, watchdog.signal)
       if (OF_NODE.has(failure.code) || failure.code === 'call_interrupted') this.#heardMs = Number.NEGATIVE_INFINITY
       throw failure
     } finally {
@@ -129,11 +144,11 @@ export class CallTransport {
   }
 }
 
-const errorOf = (error: unknown, registry: string, isSilent: boolean): RollcallError => {
+const errorOf = (error: unknown, registry: string, attempt: AbortSignal): RollcallError => {
   // Without `ran`, the token could not be read.
   if (error instanceof RollcallError) return error.ran === undefined ? withRan(error, 'no') : error
-  const reason = isSilent ? 'the node has stopped answering' : reasonOf(error)
-  if (!NEVER_CONNECTED.test(reason)) return brokenCall(registry, reason)
+  const reason = attempt.aborted ? 'the node has stopped answering' : reasonOf(error)
+  if (!isUnsent(attempt)) return brokenCall(registry, reason)
   return new RollcallError('unreachable', `${registry}: ${reason}`, { registry, cause: error, ran: 'no' })
 }
 

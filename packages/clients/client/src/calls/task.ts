@@ -174,7 +174,7 @@ export class Task {
     while (this.#stop === undefined) {
       const path = `/v1/tasks/events?${new URLSearchParams({ id: this.target, task: this.#id, after: this.#cursor })}`
       try {
-        const [node = ''] = await transport.nodes(signal)
+        const node = await transport.node(signal)
         let isWhole = false
         for await (const line of transport.lines(node, { path, isStream: true, signal })) {
           patience.onSuccess()

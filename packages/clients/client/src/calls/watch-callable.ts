@@ -22,7 +22,7 @@ export async function* watchCallable(
   try {
     for (;;) {
       try {
-        const [node = ''] = await transport.nodes(signal)
+        const node = await transport.node(signal)
         for await (const { value } of transport.lines(node, { path, isStream: true, signal })) {
           const event = value as unknown as Callability
           patience.onSuccess()

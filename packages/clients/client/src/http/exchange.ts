@@ -10,6 +10,7 @@ import type { Clock } from '../clock.ts'
 import { errorOfAnswer, RollcallError } from '../errors.ts'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
 import { follow } from './follow.ts'
+import { isUnsent } from './unsent.ts'
 import { type Token, textOfToken, withToken } from './with-token.ts'
 
 export interface Request {
@@ -26,6 +27,8 @@ export interface Request {
   readonly keyProof?: string
   /** Time for which the node itself may wait before it answers. It is added to the timeouts. */
   readonly waitMs?: number
+  /** Nodes of an earlier release lack the route, so status 404 is a reason to try the next one. */
+  readonly isNewRoute?: boolean
   readonly signal?: AbortSignal | undefined
 }
 
@@ -41,19 +44,29 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>
 /** Far larger than any API response. Protects against other servers. */
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024
 
+export type Exchanged =
+  | { readonly answer: Answer }
+  /** `isSent` is false only if the request has provably not left this process. */
+  | { readonly error: RollcallError; readonly isSent: boolean }
+
 /**
- * Sends a request and parses the JSON response. @throws RollcallError `unreachable` without a response, `timeout` after
- * `timeoutMs`, else the error of the response. Throws the reason of `signal` if it aborts.
+ * Sends a request and parses the JSON response. The error is `unreachable` without a response, `timeout` after
+ * `timeoutMs`, else that of the response. Throws the reason of `signal` if it aborts.
  */
 export const exchange = async (
   io: { readonly fetch: Fetch; readonly clock: Clock; readonly token?: Token | undefined },
   registry: string,
   request: Request,
   timeoutMs: number,
-): Promise<Answer> => {
-  // A function may have to renew its token first. That time must not count against the registry.
-  const token =
-    io.token === undefined || request.adminToken !== undefined ? undefined : await textOfToken(io.token, registry)
+): Promise<Exchanged> => {
+  let token: string | undefined
+  try {
+    // A function may have to renew its token first. That time must not count against the registry.
+    if (io.token !== undefined && request.adminToken === undefined) token = await textOfToken(io.token, registry)
+  } catch (error) {
+    if (error instanceof RollcallError) return { error, isSent: false }
+    throw error
+  }
   const fetch = token === undefined ? io.fetch : withToken(io.fetch, token)
   const limit = new AbortController()
   const cancel = io.clock.schedule(timeoutMs, () => limit.abort())
@@ -68,16 +81,17 @@ export const exchange = async (
       signal: limit.signal,
     })
     const text = await readText(response)
-    return read(response, text, registry)
+    return { answer: read(response, text, registry) }
   } catch (error) {
-    if (error instanceof RollcallError) throw error
+    const isSent = !isUnsent(limit.signal)
+    if (error instanceof RollcallError) return { error, isSent }
     if (request.signal?.aborted) throw request.signal.reason
     if (limit.signal.aborted) {
-      throw new RollcallError('timeout', `no answer from ${registry} within ${Math.round(timeoutMs) / 1000} s`, {
-        registry,
-      })
+      const message = `no answer from ${registry} within ${Math.round(timeoutMs) / 1000} s`
+      return { error: new RollcallError('timeout', message, { registry }), isSent }
     }
-    throw new RollcallError('unreachable', `${registry}: ${reasonOf(error)}`, { registry, cause: error })
+    const message = `${registry}: ${reasonOf(error)}`
+    return { error: new RollcallError('unreachable', message, { registry, cause: error }), isSent }
   } finally {
     cancel()
     release()

@@ -11,8 +11,9 @@
  */
 import type { Clock } from '../clock.ts'
 import { mayHaveRun, RollcallError } from '../errors.ts'
-import { Roster } from '../roster.ts'
+import { baseUrl, Roster } from '../roster.ts'
 import { type Answer, exchange, type Fetch, type Request } from './exchange.ts'
+import { type NodeAttempt, NodeLoop } from './node-loop.ts'
 import type { Token } from './with-token.ts'
 
 /** Default timeout of a call across all registries. */
@@ -36,31 +37,27 @@ export type Outcome =
   | { readonly ok: false; readonly error: RollcallError; readonly inDoubt: boolean }
 
 export class Failover {
+  /** Calls share it, so that they too begin at the registry that answered last. */
+  readonly loop: NodeLoop<string>
   readonly #init: FailoverInit
-  readonly #roster: Roster
 
   constructor(init: FailoverInit) {
     this.#init = init
-    this.#roster = new Roster(init.registries)
+    this.loop = new NodeLoop(new Roster(init.registries).urls)
   }
 
   /** Registry that the next request tries first. */
   get current(): string {
-    return this.#roster.current
+    return this.loop.inOrder[0] ?? ''
   }
 
   get registries(): readonly string[] {
-    return this.#roster.urls
-  }
-
-  /** All registries, beginning with the current one. */
-  get inOrder(): readonly string[] {
-    return inOrder(this.#roster)
+    return this.loop.nodes
   }
 
   /** Selects the registry that the next request tries first. */
   prefer(registry: string): void {
-    this.#roster.goTo(registry)
+    this.loop.prefer(baseUrl(registry))
   }
 
   /** Sends a request. Rejects only if the signal aborts or on internal errors. */
@@ -68,46 +65,38 @@ export class Failover {
     const { clock, attemptTimeoutMs, deadlineMs } = this.#init
     const { waitMs = 0 } = request
     const endMs = clock.monotonicMs() + deadlineMs + waitMs
-    const failures: RollcallError[] = []
-    const inDoubt = (): boolean => failures.some(({ code }) => mayHaveRun(code))
-    const failed = (error: RollcallError): Outcome => {
-      const mayHaveWritten = request.method !== 'GET' && (failures.length > 0 ? failures : [error]).some(mayHaveArrived)
-      const marked =
-        mayHaveWritten && new RollcallError(error.code, error.message, { ...error, cause: error.cause, mayHaveWritten })
-      return { ok: false, error: marked || error, inDoubt: inDoubt() }
-    }
-    for (const registry of inOrder(this.#roster)) {
-      const leftMs = endMs - clock.monotonicMs()
-      if (leftMs <= 0) break
-      try {
-        const timeoutMs = Math.min(leftMs, attemptTimeoutMs + waitMs)
-        const answer = await exchange(this.#init, registry, request, timeoutMs)
-        this.#roster.goTo(registry)
-        this.#init.onAnswer?.(answer)
-        return { ok: true, answer, inDoubt: inDoubt() }
-      } catch (error) {
-        if (!(error instanceof RollcallError)) throw error
-        if (!error.retryable) {
-          // Only registries send a request id in the body. Another server must not receive the next request.
-          if (error.requestId !== undefined) this.#roster.goTo(registry)
-          return failed(error)
-        }
-        failures.push(error)
-      }
-    }
-    return failed(summary(failures))
+    const leftMs = (): number => endMs - clock.monotonicMs()
+    const first = this.current
+    const result = await this.loop.send({
+      isRepeatable: true,
+      hasTime: () => leftMs() > 0,
+      attempt: (registry) => this.#attempt(registry, request, Math.min(leftMs(), attemptTimeoutMs + waitMs)),
+    })
+    const inDoubt = result.failures.some(({ code }) => mayHaveRun(code))
+    if (result.outcome === 'answered') return { ok: true, answer: result.value, inDoubt }
+    const error = result.outcome === 'stopped' ? result.failure : summary(result.failures)
+    // Only registries send a request id in the body. Another server must not receive the next request.
+    if (result.outcome === 'stopped' && error.requestId === undefined) this.loop.prefer(first)
+    if (request.method === 'GET' || !result.mayHaveRun) return { ok: false, error, inDoubt }
+    const marked = new RollcallError(error.code, error.message, { ...error, cause: error.cause, mayHaveWritten: true })
+    return { ok: false, error: marked, inDoubt }
   }
-}
 
-export const NEVER_CONNECTED: RegExp = /\b(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|connect E[A-Z]+|Connect Timeout)\b/
-
-/** A node whose disk fails holds a revocation in memory, and says so with `may_apply`. */
-const mayHaveArrived = ({ code, message, details }: RollcallError): boolean =>
-  details?.may_apply === true || (mayHaveRun(code) && !NEVER_CONNECTED.test(message))
-
-const inOrder = (roster: Roster): readonly string[] => {
-  const at = roster.urls.indexOf(roster.current)
-  return [...roster.urls.slice(at), ...roster.urls.slice(0, at)]
+  async #attempt(registry: string, request: Request, timeoutMs: number): Promise<NodeAttempt<Answer, RollcallError>> {
+    const exchanged = await exchange(this.#init, registry, request, timeoutMs)
+    if ('answer' in exchanged) {
+      this.#init.onAnswer?.(exchanged.answer)
+      return { outcome: 'answered', value: exchanged.answer }
+    }
+    const { error, isSent } = exchanged
+    return {
+      outcome: 'failed',
+      failure: error,
+      // A node whose disk fails holds a revocation in memory, and says so with `may_apply`.
+      mayHaveRun: isSent && (mayHaveRun(error.code) || error.details?.may_apply === true),
+      isOfNode: error.retryable || (request.isNewRoute === true && error.http === 404),
+    }
+  }
 }
 
 /**

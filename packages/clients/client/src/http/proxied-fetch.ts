@@ -3,6 +3,7 @@ import type * as Undici from 'undici'
 import type { Dispatcher } from 'undici'
 import { type ProxyChoice, proxyFor } from '../proxy.ts'
 import { proxyError } from './exchange.ts'
+import { observedFetch } from './unsent.ts'
 
 /** Bundlers for browsers do not follow a name in a variable. */
 const LIBRARY: string = 'undici'
@@ -36,9 +37,9 @@ const agentOf = (proxy: ProxyChoice, needsTunnel: boolean): Promise<Dispatcher> 
 /** Like `fetch`, but on Node it follows HTTP_PROXY, HTTPS_PROXY and NO_PROXY. */
 export const proxiedFetch: typeof fetch = async (input, init) => {
   const proxy = proxyFor(input instanceof Request ? input.url : String(input))
-  if (proxy === undefined) return fetch(input, init)
+  if (proxy === undefined) return observedFetch(input, init)
   try {
-    return await fetch(input, Object.assign({ dispatcher: await agentOf(proxy, false) }, init))
+    return await observedFetch(input, Object.assign({ dispatcher: await agentOf(proxy, false) }, init))
   } catch (error) {
     throw error instanceof TypeError ? proxyError(proxy, error) : error
   }

@@ -8,6 +8,7 @@ import { type CallOptions, type ClientOptions, type Ensured, type RegisterOption
 import { type Clock, systemClock } from '../clock.ts'
 import { RollcallError } from '../errors.ts'
 import { DEADLINE_MS, summary } from '../http/failover.ts'
+import { NodeLoop } from '../http/node-loop.ts'
 import { registryUrls } from '../registry-urls.ts'
 import { baseUrl } from '../roster.ts'
 import type { Refusal } from '../session/events.ts'
@@ -115,17 +116,20 @@ export class KeptRecord {
     if (!this.isAdmitted) return this.#admit(fields, nodes, call)
     const wanted = hashesOf(fields)
     const endMs = this.#clock.monotonicMs() + (this.#init.deadlineMs ?? DEADLINE_MS)
-    const failures: RollcallError[] = []
-    for (const node of nodes) {
-      if (this.#clock.monotonicMs() >= endMs) break
-      try {
-        return await this.#repair(node, fields, wanted, call)
-      } catch (error) {
-        if (!(error instanceof RollcallError) || isAboutFields(error) || this.isEnd(error)) throw error
-        failures.push(error)
-      }
-    }
-    throw summary(failures)
+    const result = await new NodeLoop(nodes).send<Written, RollcallError>({
+      isRepeatable: true,
+      hasTime: () => this.#clock.monotonicMs() < endMs,
+      attempt: async (node) => {
+        try {
+          return { outcome: 'answered', value: await this.#repair(node, fields, wanted, call) }
+        } catch (error) {
+          if (!(error instanceof RollcallError) || isAboutFields(error) || this.isEnd(error)) throw error
+          return { outcome: 'failed', failure: error, mayHaveRun: error.mayHaveWritten, isOfNode: true }
+        }
+      },
+    })
+    if (result.outcome === 'answered') return result.value
+    throw summary(result.failures)
   }
 
   async #admit(fields: EntityFields, nodes: readonly string[], call: CallOptions): Promise<Written> {

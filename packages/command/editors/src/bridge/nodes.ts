@@ -1,4 +1,5 @@
 /** Sends the messages of the bridge to one MCP address, at whichever of the person's nodes works. */
+import { type NodeAttempt, NodeLoop } from '@rollcall/client/internal'
 import {
   type Attempt,
   CALL_LIMITS,
@@ -67,32 +68,36 @@ const MESSAGE_CHARS_MAX = 2 * CALL_LIMITS.resultBytesMax
 const BUSY: readonly ErrorCode[] = ['node_not_ready', 'overloaded']
 
 export class Nodes {
-  /** The one that has worked last comes first. */
-  #urls: readonly URL[]
+  readonly #loop: NodeLoop<URL>
   readonly #credential: Credential
 
   constructor(urls: readonly string[], credential: Credential) {
-    this.#urls = urls.map((url) => new URL(url))
+    this.#loop = new NodeLoop(urls.map((url) => new URL(url)))
     this.#credential = credential
   }
 
   /** Resolves with the status when the answer has ended. Tries each node once, and follows no redirect. */
   async send(outgoing: Outgoing): Promise<Attempt<number>> {
-    const reasons: string[] = []
-    for (const url of this.#urls) {
-      const tried = await this.#withToken(url, outgoing)
-      if (outgoing.signal.aborted) return mayHaveRun('call_interrupted', 'it was canceled, and may have run')
-      if (tried.outcome === 'answered') return ok(tried.status)
-      if (tried.outcome === 'refused') return tried.failure
-      this.#urls = [...this.#urls.filter((one) => one !== url), url]
-      reasons.push(`${url.origin} ${tried.reason}`)
-      if (tried.ran === 'maybe' && !outgoing.isRepeatable)
-        return mayHaveRun(
-          'call_interrupted',
-          `the node ${reasons.at(-1)}, so the call may have run; check that before you repeat it`,
-        )
-    }
-    return notRun('node_not_ready', `no node has taken the request, so nothing has run: ${reasons.join('; ')}`)
+    const result = await this.#loop.send({
+      isRepeatable: outgoing.isRepeatable,
+      attempt: (url) => this.#attempt(url, outgoing),
+    })
+    if (outgoing.signal.aborted) return mayHaveRun('call_interrupted', 'it was canceled, and may have run')
+    if (result.outcome === 'answered') return result.value
+    if (result.outcome === 'stopped')
+      return mayHaveRun(
+        'call_interrupted',
+        `the node ${result.failure}, so the call may have run; check that before you repeat it`,
+      )
+    return notRun('node_not_ready', `no node has taken the request, so nothing has run: ${result.failures.join('; ')}`)
+  }
+
+  async #attempt(url: URL, outgoing: Outgoing): Promise<NodeAttempt<Attempt<number>, string>> {
+    const tried = await this.#withToken(url, outgoing)
+    if (tried.outcome === 'answered') return { outcome: 'answered', value: ok(tried.status) }
+    if (tried.outcome === 'refused') return { outcome: 'answered', value: tried.failure }
+    const failure = `${url.origin} ${tried.reason}`
+    return { outcome: 'failed', failure, mayHaveRun: tried.ran === 'maybe', isOfNode: !outgoing.signal.aborted }
   }
 
   async #withToken(url: URL, outgoing: Outgoing): Promise<Try> {
