@@ -41,7 +41,7 @@ export const TABLE: readonly Row[] = [
     ],
   },
   {
-    changed: ['packages/command/editors/'],
+    changed: ['packages/command/editors/', 'packages/clients/known-editors/'],
     tests: [
       'packages/calls/calls/test/memory/differential',
       'packages/calls/calls/test/nodes/bridge',

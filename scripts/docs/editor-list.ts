@@ -6,7 +6,7 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { repoRoot } from '../repo.ts'
 
-export const EDITOR_LIST = 'packages/base/utils/src/editors/list.ts'
+export const EDITOR_LIST = 'packages/clients/known-editors/src/list.ts'
 
 const identifierOf = (name: string): string => name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())
 

@@ -28,7 +28,7 @@ const VENDOR = {
 /** These have too many modules to be served one by one. The page loads the client only with its first call. */
 const BUNDLED = {
   '@rollcall/client/calls': '/dashboard/call-client.js',
-  '@rollcall/utils/editors': '/dashboard/editors.js',
+  '@rollcall/known-editors': '/dashboard/editors.js',
 } as const
 
 /** Only a checkout runs this, which has the tools for development. The installed program has the result. */
@@ -73,7 +73,7 @@ export const loadDashboard = (): {
   }))
   const preloads = [
     ...libraries,
-    BUNDLED['@rollcall/utils/editors'],
+    BUNDLED['@rollcall/known-editors'],
     ...parserParts.map(({ path }) => path),
     ...modules.map((name) => `/dashboard/${name}`),
   ]

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Machine } from '@rollcall/known-editors'
 import { type Environment, homeOf } from '@rollcall/terminal'
-import type { Machine } from '@rollcall/utils/editors'
 
 /** Returns what the description of an editor needs to find its files here. */
 export const machineOf = (environment: Environment): Machine => {

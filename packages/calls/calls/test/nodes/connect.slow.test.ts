@@ -13,7 +13,7 @@ import {
 import { dirname, isAbsolute, join } from 'node:path'
 import { test } from 'node:test'
 import { ROLLCALL } from '../../../../../test/e2e/support/node-process.ts'
-import { EDITOR_NAMES, EDITORS } from '../../../../base/utils/src/editors/index.ts'
+import { EDITOR_NAMES, EDITORS } from '../../../../clients/known-editors/src/index.ts'
 import { parseJson, parseToml } from '../../../../command/editors/src/import/syntax.ts'
 import { startEntry } from './support/bridged.ts'
 import { company } from './support/company.ts'

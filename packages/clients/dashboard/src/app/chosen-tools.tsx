@@ -1,5 +1,5 @@
 /** The tools that the visitor has ticked, and the address that lists only those. Only this tab of the browser knows them. */
-import { mcpUrlOf } from '@rollcall/utils/editors'
+import { mcpUrlOf } from '@rollcall/known-editors'
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { NODE_URL } from './base.ts'

@@ -1,5 +1,5 @@
 /** Texts to copy: they connect other tools to an agent, or need a key that the page does not have. */
-import { EDITORS } from '@rollcall/utils/editors'
+import { EDITORS } from '@rollcall/known-editors'
 import type { ClusterNode, Entity, ServiceDetail } from './api.ts'
 import { argumentsOf, type Tool } from './tool-arguments.ts'
 import { nodeName } from './words.ts'

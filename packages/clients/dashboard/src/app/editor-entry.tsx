@@ -9,7 +9,7 @@ import {
   entryNotes,
   fileLines,
   TOKEN_PLACEHOLDER,
-} from '@rollcall/utils/editors'
+} from '@rollcall/known-editors'
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useApi } from './api.ts'

@@ -1,5 +1,5 @@
 /** One service: its tools and how to use them, and its instances and its last 30 days. What is wrong comes first. */
-import { entryNameOf, serviceUrlOf } from '@rollcall/utils/editors'
+import { entryNameOf, serviceUrlOf } from '@rollcall/known-editors'
 import { blockOf } from '@rollcall/utils/service-use'
 import { Fragment } from 'preact'
 import { type ApiError, type ServiceDetail, useApi } from './api.ts'

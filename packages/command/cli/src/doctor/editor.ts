@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { EditorFiles, type Installation, obstaclesTo } from '@rollcall/editors'
+import { EDITORS } from '@rollcall/known-editors'
 import { type Json, type JsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { EXIT } from '@rollcall/terminal'
-import { EDITORS } from '@rollcall/utils/editors'
 import { type Finding, failed, passed } from './checks.ts'
 
 interface Entry {

@@ -2,9 +2,9 @@
 import { RollcallError } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '@rollcall/connection'
+import type { Access } from '@rollcall/known-editors'
 import { CLUSTER_TOKEN_PREFIX, objectAt } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'
-import type { Access } from '@rollcall/utils/editors'
 
 /** Who has a token of the cluster may have no account at its issuer. */
 export const accessOf = async (terminal: Terminal, connection: Connection): Promise<Access> => {

@@ -1,6 +1,7 @@
 /** Asks a node for the tools of a selection as the editor will, because most editors hide why a list has failed. */
 
 import type { Connection } from '@rollcall/connection'
+import { mcpUrlOf } from '@rollcall/known-editors'
 import {
   ERRORS,
   type ErrorCode,
@@ -16,7 +17,6 @@ import {
 } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'
 import { CommandError } from '@rollcall/terminal'
-import { mcpUrlOf } from '@rollcall/utils/editors'
 import { credentialOf } from '../bridge/credential.ts'
 import { Nodes } from '../bridge/nodes.ts'
 import { Session } from '../bridge/session.ts'

@@ -1,9 +1,9 @@
 /** `rollcall connect`: its arguments and options. */
 import type { Invocation } from '@rollcall/connection'
 import { toolsOption } from '@rollcall/connection'
+import { EDITOR_NAMES, type EditorName } from '@rollcall/known-editors'
 import { SERVICE_ARGUMENT } from '@rollcall/services'
 import { UsageError } from '@rollcall/terminal'
-import { EDITOR_NAMES, type EditorName } from '@rollcall/utils/editors'
 import { Argument, type Command } from 'commander'
 import { type ConnectOptions, connectEditor } from './connect.ts'
 import { parseEditor } from './editor-argument.ts'

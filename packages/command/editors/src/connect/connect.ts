@@ -3,9 +3,6 @@ import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Connection } from '@rollcall/connection'
 import { loginFileOf, readLogins } from '@rollcall/connection'
-import { formatSelection, type Selection } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT } from '@rollcall/terminal'
 import {
   type Access,
   EDITORS,
@@ -15,7 +12,10 @@ import {
   fileLines,
   mcpUrlOf,
   serviceUrlOf,
-} from '@rollcall/utils/editors'
+} from '@rollcall/known-editors'
+import { formatSelection, type Selection } from '@rollcall/protocol'
+import type { Terminal } from '@rollcall/terminal'
+import { CommandError, EXIT } from '@rollcall/terminal'
 import { ownCommandLine } from '../bridge/own-command.ts'
 import { accessOf, checkNode, tokenNotes } from './access.ts'
 import { checkSelection } from './check-selection.ts'

@@ -1,8 +1,8 @@
 /** Changes one entry in the text of an editor's file, and leaves every other character as it is. */
 import { isDeepStrictEqual } from 'node:util'
+import { tomlKey, tomlPairs } from '@rollcall/known-editors'
 import { isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
 import { UsageError } from '@rollcall/terminal'
-import { tomlKey, tomlPairs } from '@rollcall/utils/editors'
 import { applyEdits, findNodeAtLocation, modify, parseTree } from 'jsonc-parser'
 import * as toml from 'smol-toml'
 import { firstValueIn, hasNoValue, parseJson, parseToml } from '../import/syntax.ts'

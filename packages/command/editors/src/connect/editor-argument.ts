@@ -1,8 +1,8 @@
 /** The editor and its file, as `connect` and `doctor` take them. */
 import { resolve } from 'node:path'
+import { EDITOR_NAMES, EDITORS, type EditorName } from '@rollcall/known-editors'
 import { nearestName } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'
-import { EDITOR_NAMES, EDITORS, type EditorName } from '@rollcall/utils/editors'
 import { InvalidArgumentError } from 'commander'
 import { machineOf } from '../machine.ts'
 import type { Installation } from './layers.ts'

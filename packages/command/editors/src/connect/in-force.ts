@@ -1,8 +1,8 @@
 /** Finds out whether an editor uses our entries. It also reads the files of projects and of the administrator, which often win. */
 import { isDeepStrictEqual } from 'node:util'
+import { EDITORS, type EditorName, REACHING } from '@rollcall/known-editors'
 import { isJsonObject, type Json, type JsonObject, objectAt } from '@rollcall/protocol'
 import { shellQuote } from '@rollcall/terminal'
-import { EDITORS, type EditorName, REACHING } from '@rollcall/utils/editors'
 import { EditorFiles, type Found, type Installation } from './layers.ts'
 
 /** Why an editor does not use an entry. */

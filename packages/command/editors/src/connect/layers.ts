@@ -2,10 +2,10 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { readTextFile } from '@rollcall/identity/node'
+import { EDITORS, type EditorName, type Layer } from '@rollcall/known-editors'
 import { isJsonObject, type JsonObject, jsonProblem, objectAt } from '@rollcall/protocol'
 import type { Environment } from '@rollcall/terminal'
 import { UsageError } from '@rollcall/terminal'
-import { EDITORS, type EditorName, type Layer } from '@rollcall/utils/editors'
 import { hasNoValue, parseJson, parseToml, textOf } from '../import/syntax.ts'
 import { machineOf } from '../machine.ts'
 

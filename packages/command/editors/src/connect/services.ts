@@ -2,11 +2,11 @@
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
 import { mayOnlyCall } from '@rollcall/connection'
+import { type Access, entryNameOf } from '@rollcall/known-editors'
 import { quoteText } from '@rollcall/protocol'
 import { fullNameOf } from '@rollcall/services'
 import type { Terminal } from '@rollcall/terminal'
 import { CommandError, EXIT } from '@rollcall/terminal'
-import { type Access, entryNameOf } from '@rollcall/utils/editors'
 
 interface Offered {
   readonly team: string

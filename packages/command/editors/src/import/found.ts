@@ -1,7 +1,8 @@
 /** What the readers of the formats have in common. */
+
+import type { EditorName } from '@rollcall/known-editors'
 import { cutText, type Json, type JsonObject, LIMITS } from '@rollcall/protocol'
 import type { Environment } from '@rollcall/terminal'
-import type { EditorName } from '@rollcall/utils/editors'
 import type { VariableNames } from './variable-names.ts'
 
 const RULE_CHARS_MAX = 120
@@ -120,4 +121,4 @@ export class Draft implements Origin {
   }
 }
 
-export { objectIn, objectsIn, textIn, wordsIn } from '@rollcall/utils/editors'
+export { objectIn, objectsIn, textIn, wordsIn } from '@rollcall/known-editors'

@@ -1,8 +1,8 @@
 /** Replaces the references in a file as its program does. */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import type { Syntax } from '@rollcall/known-editors'
 import { type Environment, homeOf } from '@rollcall/terminal'
-import type { Syntax } from '@rollcall/utils/editors'
 import { readLargeText } from '@rollcall/watcher/file'
 
 const BRACES = String.raw`\$\{(?:(?<scope>\w+):(?!-))?(?<name>[\w.-]+|/|(?<=:)[^{}]+?)(?::-(?<fallback>[^{}]*))?\}`

@@ -1,9 +1,9 @@
 /** Tells which editor a file belongs to, and what that editor defines for its servers. */
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { parseEnv } from 'node:util'
+import { EDITOR_NAMES, EDITORS, type Editor, type EditorName, type Place, spelled } from '@rollcall/known-editors'
 import type { JsonObject } from '@rollcall/protocol'
 import type { Environment } from '@rollcall/terminal'
-import { EDITOR_NAMES, EDITORS, type Editor, type EditorName, type Place, spelled } from '@rollcall/utils/editors'
 import { objectsIn, textIn } from '../found.ts'
 import { textIfReadable, Variables } from '../variables.ts'
 

@@ -1,8 +1,8 @@
 /** Reads the MCP servers in the file of an editor. */
 
 import { join } from 'node:path'
+import { type Disabled, EDITOR_NAMES, EDITORS, type EditorName, URL_MEMBERS } from '@rollcall/known-editors'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { type Disabled, EDITOR_NAMES, EDITORS, type EditorName, URL_MEMBERS } from '@rollcall/utils/editors'
 import { machineOf } from '../../machine.ts'
 import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
 import { setHeaders, setUrl } from '../secrets.ts'

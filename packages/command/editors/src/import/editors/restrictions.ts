@@ -3,8 +3,8 @@
  * watcher must refuse these tools in its place. In doubt, a rule forbids more here than it does there.
  */
 import { dirname } from 'node:path'
+import { deny, EDITORS, type Rules } from '@rollcall/known-editors'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
-import { deny, EDITORS, type Rules } from '@rollcall/utils/editors'
 import { type Draft, objectIn, type Reading, wordsIn } from '../found.ts'
 import type { EditorPlace } from './editor.ts'
 import { settingsAt, tomlFilesIn } from './settings.ts'

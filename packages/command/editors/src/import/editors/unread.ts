@@ -1,6 +1,7 @@
 /** Names the members of a server that have no effect. Without its arguments, a server may allow more than its user meant. */
+
+import { spelled } from '@rollcall/known-editors'
 import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
-import { spelled } from '@rollcall/utils/editors'
 
 /** What is read of a server of any kind. */
 export const READ_ALWAYS: readonly string[] = ['type', 'transport', 'description', 'disabled', 'enabled', 'source']
