@@ -6,8 +6,8 @@ export const COMMANDS = {
   login: async () => (await import('./login/login-command.ts')).login,
   logout: async () => (await import('./login/logout.ts')).logout,
   connections: async () => (await import('./login/connections.ts')).connections,
-  contextAdd: async () => (await import('./contexts/context-add.ts')).contextAdd,
-  contextUse: async () => (await import('./contexts/context-use.ts')).contextUse,
-  contextList: async () => (await import('./contexts/context-list.ts')).contextList,
-  contextRemove: async () => (await import('./contexts/context-remove.ts')).contextRemove,
+  contextAdd: async () => (await import('./contexts/context.ts')).contextAdd,
+  contextUse: async () => (await import('./contexts/context.ts')).contextUse,
+  contextList: async () => (await import('./contexts/context.ts')).contextList,
+  contextRemove: async () => (await import('./contexts/context.ts')).contextRemove,
 } satisfies Record<string, LoadVerb>

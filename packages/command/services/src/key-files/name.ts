@@ -1,6 +1,6 @@
-import type { Invocation } from '@rollcall/connection'
-import { developerInUse } from '@rollcall/connection'
-import { foldText } from '@rollcall/protocol'
+/** `rollcall name`: binds and releases full names. */
+import { developerInUse, fullName, type Invocation } from '@rollcall/connection'
+import { type Fqan, foldText } from '@rollcall/protocol'
 import type { Command } from 'commander'
 import { ENTITY, findEntityToChange } from '../find/find-entity.ts'
 
@@ -26,5 +26,16 @@ export const nameBind = (command: Command) => {
     const answer = await terminal.change(`bound the name ${name} to ${id}`, developer.bindName(binding))
     const fqan = String(answer.fqan)
     terminal.result({ json: answer, quiet: [fqan], human: [`bound ${fqan} to ${id}`] })
+  }
+}
+
+/** `rollcall name release`: releases a full name. The entity stays registered. */
+export const nameRelease = (command: Command) => {
+  command.description('release a full name').argument('<fqan>', 'handle/name, or registry/handle/name', fullName)
+  return async ({ terminal, connection }: Invocation, fqan: Fqan): Promise<undefined> => {
+    const developer = await developerInUse(connection)
+    const answer = await terminal.change(`released the name ${fqan.handle}/${fqan.name}`, developer.releaseName(fqan))
+    const text = String(answer.fqan)
+    terminal.result({ json: answer, quiet: [text], human: [`released ${text}`] })
   }
 }

@@ -1,11 +1,36 @@
+/** `rollcall keys`: creates and shows key files. */
 import type { Invocation } from '@rollcall/connection'
 import { deriveEntitySeed } from '@rollcall/identity'
-import { keyPairOf, writeKeyFile } from '@rollcall/identity/node'
+import { generateSeed, keyPairOf, writeKeyFile } from '@rollcall/identity/node'
 import { count, LocalError, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { keyFacts, keyView } from './identity.ts'
 
-interface Options {
+/** `rollcall keys new`: creates a key file. Overwrites an existing file only with --force. */
+export const keysNew = (command: Command) => {
+  command.description('create a key file').option('--force', 'overwrite an existing key file')
+  return async ({ terminal, connection }: Invocation, options: { readonly force?: boolean }): Promise<undefined> => {
+    const pair = keyPairOf(generateSeed())
+    const path = connection.keyFile.path
+    const written = await writeKeyFile(path, pair, { overwrite: options.force === true })
+    if (!written.ok) throw new LocalError({ ...written, message: `${written.message}; pass --force to overwrite it` })
+    terminal.changed(`created the key ${path}`)
+    const view = keyView(pair, path)
+    terminal.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })
+  }
+}
+
+/** `rollcall keys show`: prints the public key and the ids derived from it. */
+export const keysShow = (command: Command) => {
+  command.description('show the public key and the ids derived from it')
+  return async ({ terminal, connection }: Invocation): Promise<undefined> => {
+    const path = connection.keyFile.path
+    const view = keyView(await connection.keyFile.read(path), path)
+    terminal.result({ json: view, quiet: [view.agent_id], human: keyFacts(view) })
+  }
+}
+
+interface DeriveOptions {
   readonly index: number
   readonly out?: string
   readonly force?: boolean
@@ -20,7 +45,7 @@ export const keysDerive = (command: Command) => {
     .option('--index <n>', 'derivation index of the entity', count, 0)
     .option('--out <file>', 'write the entity key to a file')
     .option('--force', 'overwrite an existing file')
-  return async ({ terminal, connection }: Invocation, options: Options): Promise<undefined> => {
+  return async ({ terminal, connection }: Invocation, options: DeriveOptions): Promise<undefined> => {
     if (options.index > INDEX_MAX) throw new UsageError(`--index must be at most ${INDEX_MAX}.`)
     const developer = await connection.keyFile.read()
     const pair = keyPairOf(deriveEntitySeed(developer.seed, options.index), {
