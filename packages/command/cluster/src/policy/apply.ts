@@ -1,11 +1,9 @@
 /** Shows how a cluster differs from its policy file, asks, and changes it. */
 import { isDeepStrictEqual } from 'node:util'
 import type { PolicyDifferenceJson } from '@rollcall/answers'
-import type { Connection } from '@rollcall/connection'
-import { clusterKey, reportRestriction, type StrictOptions } from '@rollcall/connection'
+import { type Connection, clusterKey, reportRestriction, type StrictOptions } from '@rollcall/connection'
 import { revealed } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, type ConfirmOptions, canAsk, confirm, counted, EXIT } from '@rollcall/terminal'
+import { CommandError, type ConfirmOptions, canAsk, confirm, counted, EXIT, type Terminal } from '@rollcall/terminal'
 import { type Application, prepare, spreadSoFar } from './carry-out.ts'
 import { planFor } from './compare.ts'
 import { readCluster, silentFullNodes } from './present.ts'
@@ -26,7 +24,7 @@ export const applyPolicy = async (
   const file = await readPolicyFile(terminal, path)
   const cluster = await terminal.progress(
     'reading the cluster',
-    readCluster(terminal, connection, options, options.check !== true),
+    readCluster(connection, options, options.check !== true),
   )
   const plan = await terminal.progress('comparing', planFor(file, cluster, options.prune === true))
   const { differences, warnings } = plan
@@ -74,7 +72,7 @@ export const applyPolicy = async (
   await clusterKey(connection, options)
   const carryOut = await terminal.progress('checking', prepare(terminal, connection, { file, cluster, plan, options }))
   await agree(terminal, options, changes, async () => {
-    const now = await planFor(file, await readCluster(terminal, connection, options, true), options.prune === true)
+    const now = await planFor(file, await readCluster(connection, options, true), options.prune === true)
     return isDeepStrictEqual(now.differences, differences)
   })
   terminal.ifUnfinished(

@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { type DataOptions, withDataOptions, withTokenOption } from '@rollcall/connection'
+import { type Invocation, type DataOptions, withDataOptions, withTokenOption } from '@rollcall/connection'
 import type { Command } from 'commander'
 import { readCluster } from '../policy/present.ts'
 
@@ -9,7 +8,7 @@ export const clusterExport = (command: Command) => {
   return async ({ terminal, connection }: Invocation, options: DataOptions): Promise<undefined> => {
     const { exportOf } = await import('../policy/write-file.ts')
     const exported = exportOf(
-      await terminal.progress('reading the cluster', readCluster(terminal, connection, options, false)),
+      await terminal.progress('reading the cluster', readCluster(connection, options, false)),
     )
     if (terminal.json) terminal.jsonLine(exported)
     else await terminal.write(exported.text)

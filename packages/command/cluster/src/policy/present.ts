@@ -2,10 +2,15 @@
 import type { NamedSettings } from '@rollcall/access'
 import type { AdminRuleListJson, ClusterPolicyJson } from '@rollcall/answers'
 import { RollcallClient } from '@rollcall/client'
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { adminToken, clusterKey, hasGivenToken, isAtThisMachine } from '@rollcall/connection'
+import {
+  adminToken,
+  type Connection,
+  clusterKey,
+  type DataOptions,
+  hasGivenToken,
+  isAtThisMachine,
+} from '@rollcall/connection'
 import { parsePolicySettings } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
 import { UsageError } from '@rollcall/terminal'
 import { type ListedTeam, listTeams } from '../tokens/team-keys.ts'
 
@@ -27,12 +32,11 @@ const TIMEOUTS = { attemptTimeoutMs: 20_000, deadlineMs: 60_000 }
 
 /** @param prefersKey false uses a key that no option names only if there is no token or login. */
 export const readCluster = async (
-  terminal: Terminal,
   connection: Connection,
   options: DataOptions,
   prefersKey: boolean,
 ): Promise<PresentCluster> => {
-  const client = await operatorClient(terminal, connection, options, prefersKey)
+  const client = await operatorClient(connection, options, prefersKey)
   const policy = (await client.read('/v1/cluster/policy')) as unknown as ClusterPolicyJson
   const nodes = policy.nodes.flatMap(({ name, settings, unset = [] }) =>
     settings === undefined ? [] : { name, settings: parsePolicySettings(settings), unset },
@@ -69,7 +73,6 @@ export const silentFullNodes = async ({ client, policy }: PresentCluster): Promi
 }
 
 const operatorClient = async (
-  terminal: Terminal,
   connection: Connection,
   options: DataOptions,
   prefersKey: boolean,
@@ -77,7 +80,7 @@ const operatorClient = async (
   const isNamed = (options.data ?? options.config) !== undefined
   const hasToken = hasGivenToken(connection)
   // The registry of someone else could repeat a request that the key of this machine has signed.
-  const isMeant = isAtThisMachine(connection) || Boolean(terminal.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
+  const isMeant = isAtThisMachine(connection) || Boolean(connection.terminal.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
   const key =
     (isNamed || prefersKey || (!hasToken && isMeant)) &&
     (await clusterKey(connection, options).catch((error: unknown) => {

@@ -1,23 +1,11 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RollcallError } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import {
-  adminToken,
-  clusterKey,
-  type DataOptions,
-  type Machine,
-  readMachines,
-  shortPath,
-  tokensIn,
-  withDataOptions,
-  withKeyOrToken,
-} from '@rollcall/connection'
+import { type Connection, type Invocation, adminToken, clusterKey, type DataOptions, type Machine, readMachines, shortPath, tokensIn, withDataOptions, withKeyOrToken } from '@rollcall/connection'
 import { tokenTextOf, writeSecretFile } from '@rollcall/identity/node'
 import type { ClusterKey, ControlJson, Review } from '@rollcall/node'
 import { parseTeamToken } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { collect, UsageError, words } from '@rollcall/terminal'
+import { type Terminal, collect, UsageError, words } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { type ChangePage, readChanges, warnOfUnanswered } from '../logs/changes.ts'
 import { readControl } from '../rekey/read-control.ts'
@@ -63,7 +51,7 @@ export const clusterRekey = (command: Command): ((invocation: Invocation, option
   return async ({ terminal, connection }, options) => {
     const node = await import('@rollcall/node')
     const teamTokens = readTeamTokens(terminal, options.teamTokens)
-    const { control, recent, oldKey } = await terminal.progress('reviewing', readCluster(terminal, connection, options))
+    const { control, recent, oldKey } = await terminal.progress('reviewing', readCluster(connection, options))
     const choices = { without: (options.without ?? []).flatMap(words), keep: (options.keep ?? []).flatMap(words) }
     const review = node.reviewOf(control, { ...choices, isStolen: options.stolen === true }, Date.now())
     requireSound(review)
@@ -137,7 +125,7 @@ interface Read {
   readonly oldKey?: ClusterKey
 }
 
-const readCluster = (terminal: Terminal, connection: Connection, options: Options): Promise<Read> => {
+const readCluster = (connection: Connection, options: Options): Promise<Read> => {
   const read = async (token?: string): Promise<Read> => {
     const control = await readControl(
       connection.clientOf(connection.registries.urls, undefined, { timeoutMs: TIMEOUT_MS, token }),
@@ -145,7 +133,7 @@ const readCluster = (terminal: Terminal, connection: Connection, options: Option
     const query = { since_seconds: String(RECENT_DAYS * 86_400), limit: '1000' }
     const page = await readChanges(connection, query, token).catch((error: unknown): ChangePage => {
       if (!(error instanceof RollcallError)) throw error
-      terminal.warn(`cannot list the recent instances: ${error.message}`)
+      connection.terminal.warn(`cannot list the recent instances: ${error.message}`)
       return { changes: [], has_more: true, unanswered: [], gaps: [] }
     })
     return { control, recent: { ...page, changes: page.changes.filter(({ action }) => action === 'register') } }

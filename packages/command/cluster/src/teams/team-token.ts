@@ -1,8 +1,14 @@
-import type { Connection, Invocation } from '@rollcall/connection'
-import { lifetimeMs, limitedScopes, scopeOption, toolsOption, withDataOptions } from '@rollcall/connection'
+import {
+  type Connection,
+  type Invocation,
+  lifetimeMs,
+  limitedScopes,
+  scopeOption,
+  toolsOption,
+  withDataOptions,
+} from '@rollcall/connection'
 import { formatTeamToken, parseTeamToken, type Scope, type Selection } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { type Minted, mintClusterToken, notesOn } from '../tokens/new-token.ts'
 import { findParent, type Parent } from '../tokens/parent.ts'
@@ -92,7 +98,7 @@ export const createTeamToken = async (
 ): Promise<TeamToken> => {
   const { note, expires, tools } = options
   const given = tools === undefined ? options.scope : limitedScopes(options.scope)
-  const parent = await findParent(terminal, connection, options, given?.includes('mint') === true)
+  const parent = await findParent(connection, options, given?.includes('mint') === true)
   const scopes = given ?? usualScopesUnder(parent)
   const wantsKey = options.key !== false && scopes.includes('register')
   const { team, seed } = parent

@@ -1,8 +1,8 @@
 /** Locates the admin token file of a node from the options or the node configuration. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Connection } from '@rollcall/connection'
 import {
+  type Connection,
   type DataOptions,
   DEFAULT_REGISTRY,
   dataFolder,
@@ -12,8 +12,7 @@ import {
   withDataOptions,
 } from '@rollcall/connection'
 import { originsOfNode } from '@rollcall/identity/node'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { type Command, Option } from 'commander'
 
 export interface TokenFileOptions extends DataOptions {
@@ -58,13 +57,9 @@ export const ownTokenFile = async (terminal: Terminal, options: DataOptions): Pr
  * Returns the connection to the node that runs in the data directory, unless the user has chosen a registry. `token mint --data DIR`
  * thus works at any port. A user's token goes there only if the user has named that directory.
  */
-export const atOwnNode = async (
-  terminal: Terminal,
-  connection: Connection,
-  options: TokenFileOptions,
-): Promise<Connection> => {
+export const atOwnNode = async (connection: Connection, options: TokenFileOptions): Promise<Connection> => {
   if (options.file !== undefined || connection.registries.source !== 'default') return connection
   if (hasGivenToken(connection) && !namesKey(connection, options)) return connection
-  const urls = originsOfNode(await dataFolder(terminal, options))
+  const urls = originsOfNode(await dataFolder(connection.terminal, options))
   return urls.length === 0 || urls.includes(DEFAULT_REGISTRY) ? connection : connection.at(urls)
 }

@@ -3,8 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import type { ConfirmationJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { adminClient, rightsOf, warnOfUnconfirmed } from '@rollcall/connection'
+import { adminClient, type Connection, type DataOptions, rightsOf, warnOfUnconfirmed } from '@rollcall/connection'
 import {
   beyondParent,
   CLUSTER_TOKEN_PREFIX,
@@ -22,8 +21,7 @@ import {
   signChild,
   tokenIdOf,
 } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { submitDecision } from '../decisions/decide.ts'
 import { keyHolder, withOwnKey } from './cluster-tokens.ts'
 import { createParentKey, type Parent } from './parent.ts'
@@ -102,7 +100,7 @@ export const prepareClusterToken = async (
   await warnOfUnmatched(terminal, client, tools)
   const nowMs = Date.now()
   const { minted, grant } = draftOf(rights, [...new Set(teams)], nowMs)
-  const key = scopes.includes('mint') ? await createParentKey(terminal, connection, minted.id) : undefined
+  const key = scopes.includes('mint') ? await createParentKey(connection, minted.id) : undefined
   const parenthood = key && { publicKey: key.publicKey, keptChildren }
   const submit = (): Promise<ConfirmationJson> =>
     submitDecision(connection, options, { kind: 'grant', subjects: [], grant: { ...grant, parenthood }, nowMs }).catch(

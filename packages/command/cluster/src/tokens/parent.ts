@@ -2,11 +2,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TokenJson } from '@rollcall/answers'
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { clusterKey, describeToken, tokenWithoutLogin } from '@rollcall/connection'
+import { type Connection, clusterKey, type DataOptions, describeToken, tokenWithoutLogin } from '@rollcall/connection'
 import { generateSeed, keyPairOf, nativeSigner, writeKeyFile } from '@rollcall/identity/node'
 import { base64, CLUSTER_TOKEN_PREFIX, hashOfToken, type Signer, tokenIdOf, withoutTeamKey } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
 import { homeOf, UsageError } from '@rollcall/terminal'
 
 export interface Parent {
@@ -17,18 +15,17 @@ export interface Parent {
 }
 
 /** `ROLLCALL_KEY` does not count here, because it names the key of a developer. */
-const keyPathOf = (terminal: Terminal, connection: Connection, tokenId: string): string =>
+const keyPathOf = (connection: Connection, tokenId: string): string =>
   connection.keyFile.isOption
     ? connection.keyFile.path
-    : join(homeOf(terminal.environment), '.rollcall', 'parents', `${tokenId}.json`)
+    : join(homeOf(connection.terminal.environment), '.rollcall', 'parents', `${tokenId}.json`)
 
 /** Each parent gets a key of its own, so that a successor shuts out a thief of the old one. */
 export const createParentKey = async (
-  terminal: Terminal,
   connection: Connection,
   tokenId: string,
 ): Promise<{ readonly path: string; readonly publicKey: Uint8Array }> => {
-  const path = keyPathOf(terminal, connection, tokenId)
+  const path = keyPathOf(connection, tokenId)
   const pair = keyPairOf(generateSeed())
   const written = await writeKeyFile(path, pair).catch((error: Error) => {
     throw new UsageError(`cannot write the key of the new token: ${error.message}. Name another file with --key.`)
@@ -38,29 +35,28 @@ export const createParentKey = async (
 }
 
 /** Returns the user's token, if it could be a parent, and the options do not name the cluster key instead. */
-const candidateOf = (terminal: Terminal, connection: Connection, options: DataOptions) => {
+const candidateOf = (connection: Connection, options: DataOptions) => {
   const token = tokenWithoutLogin(connection)
   if ((options.data ?? options.config) !== undefined || !token?.startsWith(CLUSTER_TOKEN_PREFIX)) return undefined
   const id = tokenIdOf(hashOfToken(withoutTeamKey(token)))
-  const path = keyPathOf(terminal, connection, id)
+  const path = keyPathOf(connection, id)
   return { token, id, path, hasKey: connection.keyFile.isOption || existsSync(path) }
 }
 
 /** Returns true if the user has a token and a key file for it. Only a node can tell whether they are valid. */
-export const hasParent = (terminal: Terminal, connection: Connection, options: DataOptions): boolean =>
-  candidateOf(terminal, connection, options)?.hasKey === true
+export const hasParent = (connection: Connection, options: DataOptions): boolean =>
+  candidateOf(connection, options)?.hasKey === true
 
 /**
  * Returns the parent that signs the new token, or undefined if the cluster key does. That is the user's token if its key file
  * is there, unless the options name the cluster key, or the new token is a parent itself.
  */
 export const findParent = async (
-  terminal: Terminal,
   connection: Connection,
   options: DataOptions,
   makesParent: boolean,
 ): Promise<Parent | undefined> => {
-  const candidate = candidateOf(terminal, connection, options)
+  const candidate = candidateOf(connection, options)
   if (candidate === undefined) return undefined
   const { token, id, path, hasKey } = candidate
   if (makesParent || !hasKey) {
@@ -71,7 +67,9 @@ export const findParent = async (
       throw error instanceof UsageError ? new UsageError(`${error.message} ${hint}`) : error
     })
     if (connection.credential({ isPrivileged: true }).kind !== 'init')
-      terminal.note(`using the cluster key on this machine, so the new token is no child of your token ${id}`)
+      connection.terminal.note(
+        `using the cluster key on this machine, so the new token is no child of your token ${id}`,
+      )
     return undefined
   }
   const rights = await describeToken(connection, token)

@@ -1,9 +1,7 @@
 import type { TokenJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import { hasClusterKey, hasGivenToken } from '@rollcall/connection'
-import type { Terminal, Views } from '@rollcall/terminal'
-import { CommandError, table, UsageError } from '@rollcall/terminal'
+import { type Connection, hasClusterKey, hasGivenToken, type Invocation } from '@rollcall/connection'
+import { CommandError, type Terminal, table, UsageError, type Views } from '@rollcall/terminal'
 import { underParents } from '@rollcall/utils'
 import type { Command } from 'commander'
 import { atOwnNode, ownTokenFile, type TokenFileOptions, tokenFile, withTokenFileOptions } from './admin-token-file.ts'
@@ -23,7 +21,7 @@ export const tokenList = (command: Command) => {
     },
   )
   return async ({ terminal, connection: given }: Invocation, options: TokenFileOptions): Promise<undefined> => {
-    const connection = await atOwnNode(terminal, given, options)
+    const connection = await atOwnNode(given, options)
     const isOfNode = options.file !== undefined
     terminal.result(
       await (isOfNode ? nodeViews(await tokenFile(terminal, options)) : allViews(terminal, connection, options)),
@@ -35,7 +33,7 @@ const allViews = async (terminal: Terminal, connection: Connection, options: Tok
   const file = options.cluster === true ? undefined : await ownTokenFile(terminal, options)
   if (file === undefined) return clusterViews(await listClusterTokens(connection, options))
   const own = await nodeViews(file)
-  const tokens = await clusterTokensIfAny(terminal, connection, options)
+  const tokens = await clusterTokensIfAny(connection, options)
   if (tokens === undefined) return own
   const cluster = clusterViews(tokens)
   if (own.json.length === 0) return cluster
@@ -48,13 +46,14 @@ const allViews = async (terminal: Terminal, connection: Connection, options: Tok
 
 /** The tokens of a node can be listed while it is stopped, and without a credential. */
 const clusterTokensIfAny = async (
-  terminal: Terminal,
   connection: Connection,
   options: TokenFileOptions,
 ): Promise<readonly TokenJson[] | undefined> => {
   const hasKey = await hasClusterKey(connection, options)
   if (!hasKey && !hasGivenToken(connection)) {
-    terminal.warn("the cluster's tokens are not listed: that needs the cluster key, or the token or login of an admin")
+    connection.terminal.warn(
+      "the cluster's tokens are not listed: that needs the cluster key, or the token or login of an admin",
+    )
     return undefined
   }
   try {
@@ -62,7 +61,7 @@ const clusterTokensIfAny = async (
     return await listClusterTokens(connection, hasKey ? options : {})
   } catch (error) {
     if (!(error instanceof RollcallError || error instanceof CommandError || error instanceof UsageError)) throw error
-    terminal.warn(`the cluster's tokens are not listed: ${error.message}`)
+    connection.terminal.warn(`the cluster's tokens are not listed: ${error.message}`)
     return undefined
   }
 }

@@ -1,8 +1,14 @@
-import type { Connection, Invocation } from '@rollcall/connection'
-import { hasClusterKey, lifetimeMs, limitedScopes, scopeOption, toolsOption } from '@rollcall/connection'
+import {
+  type Connection,
+  hasClusterKey,
+  type Invocation,
+  lifetimeMs,
+  limitedScopes,
+  scopeOption,
+  toolsOption,
+} from '@rollcall/connection'
 import { fitsInUrl, LIMITS, SCOPES, type Scope, type Selection } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { collect, UsageError } from '@rollcall/terminal'
+import { collect, type Terminal, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { atOwnNode, ownTokenFile, type TokenFileOptions, tokenFile, withTokenFileOptions } from './admin-token-file.ts'
 import { mintClusterToken, notesOn, unprintedAdvice } from './new-token.ts'
@@ -45,7 +51,7 @@ export const tokenMint = (command: Command) => {
       terminal.note(await mintForNode(terminal, options, file))
       return
     }
-    const atNode = await atOwnNode(terminal, connection, options)
+    const atNode = await atOwnNode(connection, options)
     const file = await fallbackFile(terminal, atNode, options)
     if (file === undefined) return void (await mintForCluster(terminal, atNode, options))
     // A warning shows with --quiet too, where a script may expect a token for all nodes.
@@ -63,14 +69,14 @@ const fallbackFile = async (
   options: Options,
 ): Promise<string | undefined> => {
   if (options.cluster === true || !fitsOneNode(options)) return undefined
-  if (hasParent(terminal, connection, options) || (await hasClusterKey(connection, options))) return undefined
+  if (hasParent(connection, options) || (await hasClusterKey(connection, options))) return undefined
   return ownTokenFile(terminal, options)
 }
 
 const mintForCluster = async (terminal: Terminal, connection: Connection, options: Options): Promise<void> => {
   const { expires, tools } = options
   const scope: readonly Scope[] = tools === undefined ? (options.scope ?? ['admin']) : limitedScopes(options.scope)
-  const parent = await findParent(terminal, connection, options, scope.includes('mint'))
+  const parent = await findParent(connection, options, scope.includes('mint'))
   const teams = options.handle ?? parent?.rights.teams.map(({ developer_id }) => developer_id) ?? []
   if (parent === undefined && teams.length > 0 && scope.includes('admin'))
     throw new UsageError('an admin token cannot be limited to a team: omit --handle, or use --scope register.')

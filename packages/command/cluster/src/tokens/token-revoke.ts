@@ -1,5 +1,4 @@
-import type { Connection, Invocation } from '@rollcall/connection'
-import { withStrictOption } from '@rollcall/connection'
+import { type Connection, type Invocation, withStrictOption } from '@rollcall/connection'
 import { CLUSTER_TOKEN_PREFIX, foldText, quoteText } from '@rollcall/protocol'
 import { UsageError } from '@rollcall/terminal'
 import { type Command, Option } from 'commander'
@@ -53,7 +52,7 @@ export const tokenRevoke = (command: Command) => {
     text: string,
     options: TokenFileOptions & RevokeOptions,
   ): Promise<number | undefined> => {
-    const connection = await atOwnNode(terminal, given, options)
+    const connection = await atOwnNode(given, options)
     const id = text.trim()
     const isId = id.includes('#') || id.startsWith(CLUSTER_TOKEN_PREFIX)
     if (!isId) await refuseNote(connection, id, options)

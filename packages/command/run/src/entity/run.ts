@@ -1,11 +1,9 @@
 /** `rollcall run` for one entity: runs the entry of its options under the key of that entity, and turns the end of the loop into an exit code. */
 import { RollcallError } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { registrationToken, teamInUse, tokensForChild } from '@rollcall/connection'
+import { type Connection, registrationToken, teamInUse, tokensForChild } from '@rollcall/connection'
 import { entityIdOf } from '@rollcall/protocol'
 import { type ProfileOptions, profileFields } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { EXIT, UsageError } from '@rollcall/terminal'
+import { EXIT, type Terminal, UsageError } from '@rollcall/terminal'
 import { Wrapper } from '@rollcall/watcher/command'
 import { secretPathsOf } from '../secret-paths.ts'
 import { checkOffer, sameAgentProof } from './callable.ts'
@@ -39,7 +37,7 @@ export const runOne = async (
   const { url: _, ...profile } = options
   const described = { options, fields: profileFields(profile), command: words, localUrl }
   const target = targetOfOptions(described, terminal.environment)
-  checkOffer(terminal, connection, options, target)
+  checkOffer(connection, options, target)
   const hasChild = words.length > 0 && !options.stdio
   const { urls } = connection.registries
   const token = registrationToken(connection)
@@ -65,7 +63,7 @@ export const runOne = async (
   const withdrawn = !sharesRecord && teamInUse(connection) !== undefined && { callable: null }
   const callable = target.callable && {
     ...target.callable,
-    ...(await sameAgentProof(terminal, connection, options, id)),
+    ...(await sameAgentProof(connection, options, id)),
   }
   const own = { name: fields.name ?? id, fields: { ...fields, ...withdrawn }, callable, startedMs: Date.now() }
   const hasOnlyRecord = (target.address ?? target.command) === undefined && /^(?:tcp)?$/i.test(options.check ?? '')
