@@ -9,7 +9,7 @@ import { findNamed, healthIn, SERVICE_OR_OWN } from '@rollcall/services'
 import type { Terminal } from '@rollcall/terminal'
 import { EXIT, LocalError, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
-import { CHECKS, type CheckResult, runChecks } from '../doctor/checks.ts'
+import { CHECKS, type CheckResult, runChecks } from './checks.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {
@@ -48,7 +48,7 @@ export const doctor = (command: Command) => {
       takeOver: options.takeOver === true,
     }
     // Imported on demand: other commands start faster without sockets.
-    const { Doctor } = await import('../doctor/doctor.ts')
+    const { Doctor } = await import('./doctor.ts')
     const diagnosis = new Doctor(connection, target)
     const isHuman = !terminal.json && !terminal.quiet
     if (isHuman) terminal.line(`${registry}${id === undefined ? '' : `, ${id}`}`)
@@ -77,7 +77,7 @@ export const doctor = (command: Command) => {
 
 const diagnoseEditor = async (terminal: Terminal, installation: Installation): Promise<number> => {
   // Imported on demand: other commands start faster without the parsers.
-  const { checkEditor } = await import('../doctor/editor.ts')
+  const { checkEditor } = await import('./editor.ts')
   const results = checkEditor(installation).map((finding): CheckResult => ({ name: 'editor', ...finding }))
   const first = results.find(({ result }) => result === 'fail')
   terminal.result({

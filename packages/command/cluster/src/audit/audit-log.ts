@@ -3,8 +3,6 @@ import { clusterKeyIfAny, type DataOptions, lifetimeMs, withDataOptions } from '
 import type { Terminal } from '@rollcall/terminal'
 import { count, EXIT } from '@rollcall/terminal'
 import { type Command, Option } from 'commander'
-import { summaryLines } from '../audit/call-summary.ts'
-import { callInDetail, sentenceOf, sentenceOfCall } from '../audit/sentence.ts'
 import {
   type CallPage,
   type ChangePage,
@@ -15,6 +13,8 @@ import {
   readChanges,
   warnOfUnanswered,
 } from '../logs/changes.ts'
+import { summaryLines } from './call-summary.ts'
+import { callInDetail, sentenceOf, sentenceOfCall } from './sentence.ts'
 
 interface Options extends DataOptions {
   readonly service?: string

@@ -1,12 +1,10 @@
 import { RollcallClient, RollcallError } from '@rollcall/client'
-import type { Invocation } from '@rollcall/connection'
-import { checkRegistries, howToName } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { collect, EXIT, table, UsageError } from '@rollcall/terminal'
+import { type Connection, checkRegistries, howToName, type Invocation } from '@rollcall/connection'
+import { collect, EXIT, type Terminal, table, UsageError } from '@rollcall/terminal'
 import { type Command, InvalidArgumentError } from 'commander'
-import type { ChainResult } from '../audit/verify.ts'
-import type { Place, Witnesses } from '../audit/witnesses.ts'
 import { gapOfChanges } from '../logs/changes.ts'
+import type { ChainResult } from './verify.ts'
+import type { Place, Witnesses } from './witnesses.ts'
 
 interface Options {
   readonly node?: readonly string[]
@@ -35,43 +33,52 @@ export const auditVerify = (command: Command) => {
     .option('--all-nodes', 'verify every node of the cluster')
     .option('--since <time>', 'accept a break before this time, such as a restore: 2027-01-31T12:00:00Z', parseTime)
   return async ({ terminal, connection }: Invocation, options: Options): Promise<number> => {
-    const { urls } = connection.registries
-    const named = options.node === undefined ? [] : checkRegistries({ urls: options.node, source: '--node' }).urls
-    if (options.allNodes === true && named.length > 0) {
-      throw new UsageError('--node and --all-nodes cannot be combined.')
-    }
-    // Imported on demand: other commands start faster without the core.
-    const { verifyNode } = await import('../audit/verify.ts')
-    const { collectWitnesses } = await import('../audit/witnesses.ts')
-    const trimmed = [...new Set([...named, ...urls])]
-    // The user has named the URLs of --node too, so they get what --registry would. Announced ones get nothing.
-    const clientOf = (some: readonly string[], limits = {}): RollcallClient => {
-      const isOfOption = some.every((url) => trimmed.includes(url)) && !some.every((url) => urls.includes(url))
-      const options = (isOfOption ? connection.at(some) : connection).clientOptions(some)
-      return new RollcallClient({ ...options, ...limits })
-    }
-    const cluster = await terminal.progress(
-      'collecting remembered heads',
-      collectWitnesses(clientOf, trimmed, (all) => howToName(connection, all)),
-    )
-    const chosen =
-      options.allNodes === true ? cluster.places : placesOf(trimmed.slice(0, named.length || 1), cluster.places)
-    const outcomes: Outcome[] = []
-    for (const place of chosen) {
-      const client = clientOf([place.url], { attemptTimeoutMs: TIMEOUT_MS, deadlineMs: TIMEOUT_MS })
-      let followed = 0
-      const verified = settled(
-        verifyNode(client, { ...cluster, sinceMs: options.since ?? 0 }, (upTo) => {
-          followed = upTo
-        }),
-      )
-      const words = (): string => `verifying the chain of ${place.node}: ${followed} links`
-      const outcome = { ...place, ...(await terminal.progress(words, verified)) }
-      outcomes.push({ ...outcome, advice: adviceFor(outcome, cluster) })
-    }
+    const outcomes = await verifyChains(terminal, connection, options)
     print(terminal, outcomes)
     return exitOf(outcomes)
   }
+}
+
+const verifyChains = async (
+  terminal: Terminal,
+  connection: Connection,
+  options: Options,
+): Promise<readonly Outcome[]> => {
+  const { urls } = connection.registries
+  const named = options.node === undefined ? [] : checkRegistries({ urls: options.node, source: '--node' }).urls
+  if (options.allNodes === true && named.length > 0) {
+    throw new UsageError('--node and --all-nodes cannot be combined.')
+  }
+  // Imported on demand: other commands start faster without the core.
+  const { verifyNode } = await import('./verify.ts')
+  const { collectWitnesses } = await import('./witnesses.ts')
+  const trimmed = [...new Set([...named, ...urls])]
+  // The user has named the URLs of --node too, so they get what --registry would. Announced ones get nothing.
+  const clientOf = (some: readonly string[], limits = {}): RollcallClient => {
+    const isOfOption = some.every((url) => trimmed.includes(url)) && !some.every((url) => urls.includes(url))
+    const options = (isOfOption ? connection.at(some) : connection).clientOptions(some)
+    return new RollcallClient({ ...options, ...limits })
+  }
+  const cluster = await terminal.progress(
+    'collecting remembered heads',
+    collectWitnesses(clientOf, trimmed, (all) => howToName(connection, all)),
+  )
+  const chosen =
+    options.allNodes === true ? cluster.places : placesOf(trimmed.slice(0, named.length || 1), cluster.places)
+  const outcomes: Outcome[] = []
+  for (const place of chosen) {
+    const client = clientOf([place.url], { attemptTimeoutMs: TIMEOUT_MS, deadlineMs: TIMEOUT_MS })
+    let followed = 0
+    const verified = settled(
+      verifyNode(client, { ...cluster, sinceMs: options.since ?? 0 }, (upTo) => {
+        followed = upTo
+      }),
+    )
+    const words = (): string => `verifying the chain of ${place.node}: ${followed} links`
+    const outcome = { ...place, ...(await terminal.progress(words, verified)) }
+    outcomes.push({ ...outcome, advice: adviceFor(outcome, cluster) })
+  }
+  return outcomes
 }
 
 const parseTime = (text: string): number => {

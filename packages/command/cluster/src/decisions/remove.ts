@@ -1,11 +1,13 @@
+import type { ConfirmationJson } from '@rollcall/answers'
 import type { RollcallClient } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
 import {
   allEntities,
   allTombstones,
   askAll,
+  type Connection,
   clusterKey,
   type DataOptions,
+  type Invocation,
   reportRestriction,
   type StrictOptions,
   withDataOptions,
@@ -21,11 +23,10 @@ import {
   UNUSED,
 } from '@rollcall/protocol'
 import { ENTITY, findSubjects } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { type ConfirmOptions, confirm, UsageError, withYesOption } from '@rollcall/terminal'
+import { type ConfirmOptions, confirm, type Terminal, UsageError, withYesOption } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { decideAll } from './decide.ts'
-import { nothingHas, unknownSubjects, unmatchedOf } from './unknown-subjects.ts'
+import { nothingHas, type Strangers, unknownSubjects, unmatchedOf } from './unknown-subjects.ts'
 import { whatEnds } from './what-ends.ts'
 
 interface RemoveOptions extends DataOptions, ConfirmOptions, StrictOptions {
@@ -71,38 +72,13 @@ export const remove = (command: Command) => {
     texts: readonly string[],
     options: RemoveOptions,
   ): Promise<number> => {
-    const [kind, ...others] = KINDS.filter((one) => options[one] !== undefined)
-    if (others.length > 0 || (kind !== undefined) === texts.length > 0)
-      throw new UsageError('pass either ids, --unused, --inactive, --deregistered or --watcher')
+    const kind = kindOf(texts, options)
     const { olderThan, newerThan, search } = options
-    if (kind === undefined && (olderThan ?? newerThan ?? search) !== undefined)
-      throw new UsageError('--older-than, --newer-than and --search have no effect on ids')
-    if (kind === 'inactive' && olderThan === undefined)
-      throw new UsageError('--inactive needs --older-than, for example 30d')
-    // A tombstone has no texts.
-    if (kind === 'deregistered' && search !== undefined)
-      throw new UsageError('--search cannot be used with --deregistered')
-    // As in `--search "$TEXT"` with an unset variable.
-    if (search?.trim() === '') throw new UsageError('--search needs a text: without one, it would match every instance')
-    if (options.watcher?.trim() === '')
-      throw new UsageError('--watcher needs the name that its instances show in observed_by')
     // Fail before the search if the decision cannot be signed.
     await clusterKey(connection, options)
     if (kind === 'unused' && newerThan === undefined && search === undefined)
       return removeUnused(terminal, connection, options, Date.now() - durationMs(olderThan ?? OLDER_THAN))
-    const found = kind === undefined ? undefined : await findOld(terminal, connection, kind, options)
-    const subjects = found?.subjects ?? (await findSubjects(terminal, connection, texts))
-    for (const id of subjects.flatMap((subject) => parseDeveloperId(subject) ?? []))
-      await confirm(terminal, options, `removing ${id} ends ${await whatEnds(connection, id)}`)
-    const strangers = await unknownSubjects(connection, kind === undefined ? subjects : [])
-    const issuedAtMs = Math.max(Date.now(), found?.newestMs ?? 0)
-    const spread = await decideAll(
-      terminal,
-      connection,
-      options,
-      { kind: 'remove', subjects, issuedAtMs },
-      (ids) => `stored the removal of ${ids}`,
-    )
+    const { subjects, strangers, spread } = await removeSubjects(terminal, connection, kind, texts, options)
     const noun = subjects.length === 1 ? 'instance' : 'instances'
     const human =
       kind === undefined
@@ -123,6 +99,56 @@ export const remove = (command: Command) => {
       unmatched,
     })
   }
+}
+
+/** Returns the kind of instances that the options select, or undefined for ids. @throws UsageError if they do not fit together. */
+const kindOf = (texts: readonly string[], options: RemoveOptions): Kind | undefined => {
+  const [kind, ...others] = KINDS.filter((one) => options[one] !== undefined)
+  if (others.length > 0 || (kind !== undefined) === texts.length > 0)
+    throw new UsageError('pass either ids, --unused, --inactive, --deregistered or --watcher')
+  const { olderThan, newerThan, search } = options
+  if (kind === undefined && (olderThan ?? newerThan ?? search) !== undefined)
+    throw new UsageError('--older-than, --newer-than and --search have no effect on ids')
+  if (kind === 'inactive' && olderThan === undefined)
+    throw new UsageError('--inactive needs --older-than, for example 30d')
+  // A tombstone has no texts.
+  if (kind === 'deregistered' && search !== undefined)
+    throw new UsageError('--search cannot be used with --deregistered')
+  // As in `--search "$TEXT"` with an unset variable.
+  if (search?.trim() === '') throw new UsageError('--search needs a text: without one, it would match every instance')
+  if (options.watcher?.trim() === '')
+    throw new UsageError('--watcher needs the name that its instances show in observed_by')
+  return kind
+}
+
+interface Removed {
+  readonly subjects: readonly Subject[]
+  readonly strangers: Strangers
+  readonly spread: ConfirmationJson
+}
+
+/** Removes the instances of `kind` that match the options, or without a kind what `texts` name. */
+const removeSubjects = async (
+  terminal: Terminal,
+  connection: Connection,
+  kind: Kind | undefined,
+  texts: readonly string[],
+  options: RemoveOptions,
+): Promise<Removed> => {
+  const found = kind === undefined ? undefined : await findOld(terminal, connection, kind, options)
+  const subjects = found?.subjects ?? (await findSubjects(terminal, connection, texts))
+  for (const id of subjects.flatMap((subject) => parseDeveloperId(subject) ?? []))
+    await confirm(terminal, options, `removing ${id} ends ${await whatEnds(connection, id)}`)
+  const strangers = await unknownSubjects(connection, kind === undefined ? subjects : [])
+  const issuedAtMs = Math.max(Date.now(), found?.newestMs ?? 0)
+  const spread = await decideAll(
+    terminal,
+    connection,
+    options,
+    { kind: 'remove', subjects, issuedAtMs },
+    (ids) => `stored the removal of ${ids}`,
+  )
+  return { subjects, strangers, spread }
 }
 
 /** Removes all unused entities with one decision, however many they are. Each node finds them itself (C3b). */

@@ -92,9 +92,9 @@ export const clusterInit = (
         'the folder of a cluster has its own key, so name only that folder, and each machine with its own --node.',
       )
     const [{ writeFolder }, { folderViews }, { isFileOfTls }] = await Promise.all([
-      import('../machines/write-folder.ts'),
-      import('../machines/next-steps.ts'),
-      import('../machines/tls.ts'),
+      import('./write-folder.ts'),
+      import('./next-steps.ts'),
+      import('./tls.ts'),
     ])
     const written = await writeFolder(terminal, folder, {
       named: node,

@@ -96,6 +96,6 @@ export const removeNode = async (
       throw new CommandError({ code: error.code, exit: EXIT.unreachable, message: error.message, remedy })
     },
   )
-  if (machine !== undefined) await (await import('../machines/change-folder.ts')).dropMachine(terminal, folder, machine)
+  if (machine !== undefined) await (await import('./change-folder.ts')).dropMachine(terminal, folder, machine)
   return { id, machine, folder, isUnused, unmatched, spread }
 }

@@ -1,7 +1,7 @@
 import type { Invocation } from '@rollcall/connection'
 import { withDataOptions, withTokenOption } from '@rollcall/connection'
 import type { Command } from 'commander'
-import type { ApplyOptions } from '../policy/apply.ts'
+import type { ApplyOptions } from './apply.ts'
 
 /** `rollcall cluster apply`: makes a policy file true at all nodes, without a restart. */
 export const clusterApply = (command: Command) => {
@@ -20,5 +20,5 @@ export const clusterApply = (command: Command) => {
     .option('--strict', 'the default: fail unless a majority of the full nodes has the policy')
     .option('--no-strict', 'exit with 0 however few nodes answer')
   return async ({ terminal, connection }: Invocation, path: string, options: ApplyOptions): Promise<number> =>
-    (await import('../policy/apply.ts')).applyPolicy(terminal, connection, path, options)
+    (await import('./apply.ts')).applyPolicy(terminal, connection, path, options)
 }

@@ -10,8 +10,8 @@ import {
 import { decodeDecision } from '@rollcall/protocol'
 import { table } from '@rollcall/terminal'
 import type { Command } from 'commander'
-import { readControl } from '../rekey/read-control.ts'
 import { withOwnKey } from '../tokens/cluster-tokens.ts'
+import { readControl } from './read-control.ts'
 
 /** `rollcall cluster invitations`: lists the invitations with which somebody could still join. */
 export const clusterInvitations = (

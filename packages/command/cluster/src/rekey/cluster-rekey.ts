@@ -1,16 +1,28 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RollcallError } from '@rollcall/client'
-import { type Connection, type Invocation, adminToken, clusterKey, type DataOptions, type Machine, readMachines, shortPath, tokensIn, withDataOptions, withKeyOrToken } from '@rollcall/connection'
+import {
+  adminToken,
+  type Connection,
+  clusterKey,
+  type DataOptions,
+  type Invocation,
+  type Machine,
+  readMachines,
+  shortPath,
+  tokensIn,
+  withDataOptions,
+  withKeyOrToken,
+} from '@rollcall/connection'
 import { tokenTextOf, writeSecretFile } from '@rollcall/identity/node'
 import type { ClusterKey, ControlJson, Review } from '@rollcall/node'
 import { parseTeamToken } from '@rollcall/protocol'
-import { type Terminal, collect, UsageError, words } from '@rollcall/terminal'
+import { collect, type Terminal, UsageError, words } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { type ChangePage, readChanges, warnOfUnanswered } from '../logs/changes.ts'
-import { readControl } from '../rekey/read-control.ts'
-import { instanceLines, itemLines, ownTokenLines, timeOf } from '../rekey/review-lines.ts'
 import { withOwnKey } from '../tokens/cluster-tokens.ts'
+import { readControl } from './read-control.ts'
+import { instanceLines, itemLines, ownTokenLines, timeOf } from './review-lines.ts'
 
 interface Options extends DataOptions {
   readonly out?: string
@@ -49,74 +61,96 @@ export const clusterRekey = (command: Command): ((invocation: Invocation, option
     .option('--team-tokens <file>', 'if the old key is lost: whole tokens of the teams, which contain their keys')
     .option('--all', 'show every line of the review')
   return async ({ terminal, connection }, options) => {
-    const node = await import('@rollcall/node')
-    const teamTokens = readTeamTokens(terminal, options.teamTokens)
-    const { control, recent, oldKey } = await terminal.progress('reviewing', readCluster(connection, options))
-    const choices = { without: (options.without ?? []).flatMap(words), keep: (options.keep ?? []).flatMap(words) }
-    const review = node.reviewOf(control, { ...choices, isStolen: options.stolen === true }, Date.now())
-    requireSound(review)
-    const { seeds, missing } = node.findTeamSeeds(review, (team) => [
-      ...(oldKey ? [oldKey.teamSeed(team)] : []),
-      ...teamTokens,
-    ])
-    const folder = options.out === undefined ? undefined : terminal.path(options.out, '--out')
-    const isOfMachines = folder !== undefined && readMachines(folder) !== undefined
-    const paths =
-      folder === undefined
-        ? undefined
-        : { key: join(folder, node.CLUSTER_KEY_FILE), handover: join(folder, node.HANDOVER_FILE) }
-    let steps: readonly string[] = ['Nothing was written. Repeat the command with --out DIR to create the new key.']
-    if (isOfMachines && oldKey === undefined && options.teamTokens === undefined && missing.length > 0)
-      throw new UsageError(
-        `the new key would lack the keys of ${missing.join(', ')}; put the cluster key back at ${paths?.key}. If it is lost, pass a file with a whole token of each team as --team-tokens.`,
-      )
-    if (folder !== undefined && paths !== undefined) {
-      const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: Date.now() })
-      if (isOfMachines) steps = await updateMachines(terminal, connection, folder, made.key, { review, options })
-      else {
-        await writeFiles(folder, paths, made)
-        terminal.changed(`saved a new key and its handover in ${folder}`)
-        steps = stepsFor(paths, options)
-      }
-    }
-    const files = paths && (isOfMachines ? { key: paths.key } : paths)
-    const showsAll = options.all === true
-    terminal.result({
-      json: {
-        items: review.items.map(({ kind, id, text, arrivedAtMs, isKept }) => ({
-          kind,
-          id,
-          text,
-          arrived_at: timeOf(arrivedAtMs),
-          kept: isKept,
-        })),
-        own_tokens: control.nodes.map(({ name, own_tokens: tokens }) => ({
-          node: name,
-          tokens: tokens?.map(({ createdAt, ...rest }) => ({ ...rest, created_at: createdAt })) ?? null,
-        })),
-        instances: recent.changes,
-        teams_without_key: missing,
-        doubts: control.doubts,
-        files,
-      },
-      quiet: Object.values(files ?? {}),
-      human: [
-        ...itemLines(review.items, showsAll),
-        ...ownTokenLines(control.nodes),
-        ...instanceLines(recent, RECENT_DAYS, showsAll),
-        ...adviceOn(review),
-        '',
-        ...steps,
-      ],
-    })
-    for (const doubt of control.doubts)
-      terminal.warn(`the cluster is not in order, so the review may lack something: ${doubt}`)
-    warnOfUnanswered(terminal, recent.unanswered)
-    if (missing.length > 0)
-      terminal.warn(
-        `the key of ${missing.join(', ')} is unknown, so new tokens of those teams could not create services; pass a file with a whole token of each as --team-tokens`,
-      )
+    print(terminal, await rekeyCluster(terminal, connection, options), options.all === true)
   }
+}
+
+interface Rekeyed extends Pick<Read, 'control' | 'recent'> {
+  readonly review: Review
+  /** Teams whose keys the new cluster key lacks. */
+  readonly missing: readonly string[]
+  /** Undefined if nothing was written. */
+  readonly files: Partial<Paths> | undefined
+  /** What the operator must do next. */
+  readonly steps: readonly string[]
+}
+
+/** Reviews the cluster, and writes the new key if `options.out` names a folder. */
+const rekeyCluster = async (terminal: Terminal, connection: Connection, options: Options): Promise<Rekeyed> => {
+  const node = await import('@rollcall/node')
+  const teamTokens = readTeamTokens(terminal, options.teamTokens)
+  const { control, recent, oldKey } = await terminal.progress('reviewing', readCluster(connection, options))
+  const choices = { without: (options.without ?? []).flatMap(words), keep: (options.keep ?? []).flatMap(words) }
+  const review = node.reviewOf(control, { ...choices, isStolen: options.stolen === true }, Date.now())
+  requireSound(review)
+  const { seeds, missing } = node.findTeamSeeds(review, (team) => [
+    ...(oldKey ? [oldKey.teamSeed(team)] : []),
+    ...teamTokens,
+  ])
+  const folder = options.out === undefined ? undefined : terminal.path(options.out, '--out')
+  const isOfMachines = folder !== undefined && readMachines(folder) !== undefined
+  const paths =
+    folder === undefined
+      ? undefined
+      : { key: join(folder, node.CLUSTER_KEY_FILE), handover: join(folder, node.HANDOVER_FILE) }
+  let steps: readonly string[] = ['Nothing was written. Repeat the command with --out DIR to create the new key.']
+  if (isOfMachines && oldKey === undefined && options.teamTokens === undefined && missing.length > 0)
+    throw new UsageError(
+      `the new key would lack the keys of ${missing.join(', ')}; put the cluster key back at ${paths?.key}. If it is lost, pass a file with a whole token of each team as --team-tokens.`,
+    )
+  if (folder !== undefined && paths !== undefined) {
+    const made = node.makeHandover(review, { teamSeeds: seeds, carriesOver: !options.stolen, nowMs: Date.now() })
+    if (isOfMachines) steps = await updateMachines(terminal, connection, folder, made.key, { review, options })
+    else {
+      await writeFiles(folder, paths, made)
+      terminal.changed(`saved a new key and its handover in ${folder}`)
+      steps = stepsFor(paths, options)
+    }
+  }
+  const files = paths && (isOfMachines ? { key: paths.key } : paths)
+  return { control, recent, review, missing, files, steps }
+}
+
+const print = (
+  terminal: Terminal,
+  { control, recent, review, missing, files, steps }: Rekeyed,
+  showsAll: boolean,
+): void => {
+  terminal.result({
+    json: {
+      items: review.items.map(({ kind, id, text, arrivedAtMs, isKept }) => ({
+        kind,
+        id,
+        text,
+        arrived_at: timeOf(arrivedAtMs),
+        kept: isKept,
+      })),
+      own_tokens: control.nodes.map(({ name, own_tokens: tokens }) => ({
+        node: name,
+        tokens: tokens?.map(({ createdAt, ...rest }) => ({ ...rest, created_at: createdAt })) ?? null,
+      })),
+      instances: recent.changes,
+      teams_without_key: missing,
+      doubts: control.doubts,
+      files,
+    },
+    quiet: Object.values(files ?? {}),
+    human: [
+      ...itemLines(review.items, showsAll),
+      ...ownTokenLines(control.nodes),
+      ...instanceLines(recent, RECENT_DAYS, showsAll),
+      ...adviceOn(review),
+      '',
+      ...steps,
+    ],
+  })
+  for (const doubt of control.doubts)
+    terminal.warn(`the cluster is not in order, so the review may lack something: ${doubt}`)
+  warnOfUnanswered(terminal, recent.unanswered)
+  if (missing.length > 0)
+    terminal.warn(
+      `the key of ${missing.join(', ')} is unknown, so new tokens of those teams could not create services; pass a file with a whole token of each as --team-tokens`,
+    )
 }
 
 interface Read {

@@ -1,8 +1,9 @@
 import { rm } from 'node:fs/promises'
 import type { TokenJson } from '@rollcall/answers'
-import type { Connection, Invocation } from '@rollcall/connection'
 import {
+  type Connection,
   clusterKey,
+  type Invocation,
   lifetimeMs,
   requireDone,
   rightsOf,
@@ -12,10 +13,20 @@ import {
   withStrictOption,
 } from '@rollcall/connection'
 import { CLUSTER_TOKEN_PREFIX, formatTeamToken, KEPT_CHILDREN_MAX, parseTeamToken } from '@rollcall/protocol'
-import { CommandError, collect, counted, durationMs, EXIT, OutputError, UsageError, words } from '@rollcall/terminal'
+import {
+  CommandError,
+  collect,
+  counted,
+  durationMs,
+  EXIT,
+  OutputError,
+  type Terminal,
+  UsageError,
+  words,
+} from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { clusterTokenId, listClusterTokens, liveChildrenIn } from './cluster-tokens.ts'
-import { keyAdvice, notesOn, prepareClusterToken } from './new-token.ts'
+import { keyAdvice, notesOn, type PreparedToken, prepareClusterToken } from './new-token.ts'
 import { listTeams, type TeamKeyOptions, teamKey } from './team-keys.ts'
 
 interface Options extends TeamKeyOptions, StrictOptions {
@@ -48,34 +59,12 @@ export const tokenReplace = (
     .option('--from-key <file>', 'key of a team that was created with --from-key')
   withStrictOption(command)
   return async ({ terminal, connection }, given, options) => {
-    const { overlap = OVERLAP_MS } = options
-    if (overlap > OVERLAP_MS_MAX) throw new UsageError('invalid --overlap: expected at most a year.')
-    const text = tokenIn(given, 'token') ?? ''
-    await clusterKey(connection, options)
-    const all = await listClusterTokens(connection, options)
-    const old = findLive(all, clusterTokenId(text))
-    const children = liveChildrenIn(all, old.id, Date.now())
-    const kept = keptAmong(children, options.keep?.flatMap(words) ?? (overlap === 0 ? [] : undefined))
-    if (old.replaced_by !== undefined && options.expires === undefined)
-      throw new UsageError(
-        'an earlier successor has shortened the life of this token, so pass --expires for the new one.',
-      )
-    const team = options.key === false ? undefined : await teamKeyOf(connection, options, old, text)
-    const oldEndMs = old.expires_at === undefined ? undefined : Date.parse(old.expires_at)
-    const endsAtMs = Math.round(Math.min(Date.now() + overlap, oldEndMs ?? Number.POSITIVE_INFINITY))
-    const { minted, grant } = await prepareClusterToken(terminal, connection, options, {
-      ...rightsOf(old),
-      keptChildren: kept.flatMap(({ hash }) => hash ?? []),
-      note: options.note ?? old.note,
-      lifetimeMs: options.expires ?? (oldEndMs && oldEndMs - Date.parse(old.created_at)),
-      replaces: { id: old.id, firstId: old.first_id ?? old.id, endsAtMs },
-    })
-    if (kept.length < children.length)
-      terminal.warn(
-        `${old.id} ends together with ${counted(children.length - kept.length, 'token')} that it has created`,
-      )
-    const token = team === undefined ? minted.token : formatTeamToken({ token: minted.token, ...team })
-    const endsAt = new Date(endsAtMs).toISOString()
+    const { old, children, kept, team, minted, token, overlap, endsAt, grant } = await prepareSuccessor(
+      terminal,
+      connection,
+      given,
+      options,
+    )
     const json = {
       ...minted,
       token,
@@ -126,6 +115,55 @@ export const tokenReplace = (
       `${old.id} ${overlap === 0 ? 'has ended' : `works until ${endsAt}; \`rollcall token revoke ${old.id} --keep-instances\` ends it sooner`}`,
     )
   }
+}
+
+interface Successor extends PreparedToken {
+  readonly old: TokenJson
+  readonly children: readonly TokenJson[]
+  /** The children that outlive the old token. */
+  readonly kept: readonly TokenJson[]
+  /** Set if the text of the successor carries the key of this team. */
+  readonly team: { readonly team: string } | undefined
+  readonly token: string
+  readonly overlap: number
+  /** When the old token stops working. */
+  readonly endsAt: string
+}
+
+/** Changes nothing in the cluster, because the command decides whether to print the successor before or after `grant`. */
+const prepareSuccessor = async (
+  terminal: Terminal,
+  connection: Connection,
+  given: string,
+  options: Options,
+): Promise<Successor> => {
+  const { overlap = OVERLAP_MS } = options
+  if (overlap > OVERLAP_MS_MAX) throw new UsageError('invalid --overlap: expected at most a year.')
+  const text = tokenIn(given, 'token') ?? ''
+  await clusterKey(connection, options)
+  const all = await listClusterTokens(connection, options)
+  const old = findLive(all, clusterTokenId(text))
+  const children = liveChildrenIn(all, old.id, Date.now())
+  const kept = keptAmong(children, options.keep?.flatMap(words) ?? (overlap === 0 ? [] : undefined))
+  if (old.replaced_by !== undefined && options.expires === undefined)
+    throw new UsageError(
+      'an earlier successor has shortened the life of this token, so pass --expires for the new one.',
+    )
+  const team = options.key === false ? undefined : await teamKeyOf(connection, options, old, text)
+  const oldEndMs = old.expires_at === undefined ? undefined : Date.parse(old.expires_at)
+  const endsAtMs = Math.round(Math.min(Date.now() + overlap, oldEndMs ?? Number.POSITIVE_INFINITY))
+  const { minted, grant } = await prepareClusterToken(terminal, connection, options, {
+    ...rightsOf(old),
+    keptChildren: kept.flatMap(({ hash }) => hash ?? []),
+    note: options.note ?? old.note,
+    lifetimeMs: options.expires ?? (oldEndMs && oldEndMs - Date.parse(old.created_at)),
+    replaces: { id: old.id, firstId: old.first_id ?? old.id, endsAtMs },
+  })
+  if (kept.length < children.length)
+    terminal.warn(`${old.id} ends together with ${counted(children.length - kept.length, 'token')} that it has created`)
+  const token = team === undefined ? minted.token : formatTeamToken({ token: minted.token, ...team })
+  const endsAt = new Date(endsAtMs).toISOString()
+  return { old, children, kept, team, minted, token, overlap, endsAt, grant }
 }
 
 /** @param named undefined keeps all. */
