@@ -4,7 +4,6 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parseInvitation } from '@rollcall/node'
 import { chooseRegistries } from '../../connection/src/nodes/registry.ts'
-import { table } from '../../terminal/src/output/table.ts'
 import { atDesk, type Desk } from './command.ts'
 
 const ENCODINGS: Readonly<Record<string, (text: string) => Uint8Array | string>> = {
@@ -232,16 +231,3 @@ test(
     assert.match((await desk.call(['search', '--a\u009b\u202eb'])).stderr, /--a\uFFFD\uFFFDb/)
   }),
 )
-
-test('columns are aligned by the width of characters', () => {
-  assert.deepEqual(
-    table(
-      ['abcd', 'x'],
-      [
-        ['天气', 'y'],
-        ['e\u0301', 'z'],
-      ],
-    ),
-    ['abcd  x', '天气  y', 'e\u0301     z'],
-  )
-})

@@ -1,15 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RollcallError } from '@rollcall/client'
-import { ERRORS, type ErrorCode } from '@rollcall/protocol'
-import { agreement, type NodeAnswer } from '../../connection/src/requests/ask-all.ts'
-import { UsageError } from '../../terminal/src/failure.ts'
-import { showProgress } from '../../terminal/src/output/progress.ts'
-import { styleFor } from '../../terminal/src/output/style.ts'
-import { facts, table } from '../../terminal/src/output/table.ts'
-import { ago } from '../../terminal/src/output/time.ts'
-import { Terminal } from '../../terminal/src/terminal.ts'
-import { reportOf, reportText } from '../src/program/report.ts'
+import { showProgress } from '../src/output/progress.ts'
+import { styleFor } from '../src/output/style.ts'
+import { facts, table } from '../src/output/table.ts'
+import { ago } from '../src/output/time.ts'
+import { Terminal } from '../src/terminal.ts'
 
 test('columns fit their widest cell without color codes, and lines have no trailing spaces', () => {
   const style = styleFor({ isTTY: true }, {})
@@ -30,6 +25,19 @@ test('columns fit their widest cell without color codes, and lines have no trail
       ['ccc', ''],
     ]),
     ['a  1'],
+  )
+})
+
+test('columns are aligned by the width of characters', () => {
+  assert.deepEqual(
+    table(
+      ['abcd', 'x'],
+      [
+        ['天气', 'y'],
+        ['e\u0301', 'z'],
+      ],
+    ),
+    ['abcd  x', '天气  y', 'e\u0301     z'],
   )
 })
 
@@ -81,38 +89,6 @@ test('times are shown relative to now', () => {
     ['yesterday', 'yesterday'],
   ]
   for (const [iso, text] of table) assert.equal(ago(iso, now), text)
-})
-
-test('every error code has its exit code, and is reported with remedy and request id', () => {
-  for (const code of Object.keys(ERRORS) as ErrorCode[]) {
-    const report = reportOf(new RollcallError(code, 'It did not work', { requestId: 'r-1', registry: 'http://a' }))
-    assert.ok(!('isPrinted' in report))
-    assert.equal(report.exit, ERRORS[code].exit)
-    assert.equal(
-      reportText(report),
-      `rollcall: ${code}: It did not work. ${ERRORS[code].remedy} (request r-1 at http://a)`,
-    )
-  }
-})
-
-test('a usage error exits with 2, any other error with 1', () => {
-  assert.equal(reportOf(new UsageError('no')).exit, 2)
-  assert.equal(reportOf(new Error('no')).exit, 1)
-  assert.equal(reportOf('no').exit, 1)
-})
-
-test('nodes agree if all of them return the same answer', () => {
-  const says = (node: string, answer: string): NodeAnswer<string> => ({ node, url: '', answer, error: undefined })
-  const silent = new RollcallError('unreachable', 'no')
-  const view = ({ answer, error }: NodeAnswer<string>): string => answer ?? error?.code ?? ''
-  const sentenceOf = (...answers: NodeAnswer<string>[]): unknown => Object.values(agreement(answers, view))
-  const c = { node: 'c', url: '', answer: undefined, error: silent }
-  assert.deepEqual(sentenceOf(says('a', '1'), says('b', '1')), [true, '2 nodes agree'])
-  assert.deepEqual(sentenceOf(says('a', '1'), says('b', '2')), [false, 'the nodes disagree: a versus b'])
-  assert.deepEqual(sentenceOf(says('a', '1'), says('b', '1'), c), [false, '2 nodes agree; no answer from c'])
-  assert.deepEqual(sentenceOf(c), [false, 'no node answered; no answer from c'])
-  const absent = new RollcallError('entity_not_found', 'no', { http: 404 })
-  assert.deepEqual(sentenceOf(says('a', '1'), { ...c, error: absent }), [false, 'the nodes disagree: a versus c'])
 })
 
 test('progress is shown only on terminals and cleared when the work is done', async () => {
