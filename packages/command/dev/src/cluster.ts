@@ -5,50 +5,29 @@
  * by hand to observe failure detection. Ctrl-C stops all of them. The exit code is 1 if a process ended unexpectedly.
  */
 
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { DEFAULT_REGISTRY, dashboardLink } from '@rollcall/connection'
+import { dashboardLink } from '@rollcall/connection'
 import { findNodeToken } from '@rollcall/identity/node'
 import { FAST_PROFILE, profileAssignments } from '@rollcall/node'
 import { CommandError, EXIT, homeOf, onStopSignal, shellQuote } from '@rollcall/terminal'
+import { secretSetting, thingsToTry } from './advice.ts'
 import { Child } from './child.ts'
-import { AGENT_FOLDER, Demo, type Run, SHOP_A2A, SHOP_AGENTS } from './demo.ts'
-import { createDemoService, DEMO_HANDLE, DEMO_SERVICE, OWNER_FILE } from './demo-service.ts'
+import { Demo, type Run, SHOP_AGENTS } from './demo.ts'
+import { createDemoService } from './demo-service.ts'
 import { failureFinder } from './failures.ts'
-import { SECRET_FILE, SERVER_IDS_FILE, TEAM } from './files.ts'
-import type { FollowedImport } from './followed-import.ts'
+import { TEAM } from './files.ts'
+import { prepareFolder } from './folder.ts'
 import { removeFormerNodes } from './former-nodes.ts'
 import type { ImportWatcher } from './import-watcher.ts'
 import { LISTED_MS, listingOf } from './listing.ts'
 import { openPrivately } from './open-dashboard.ts'
+import type { ClusterOptions } from './options.ts'
 import { busyPorts, optionsBeside, relayPorts } from './ports.ts'
 import { REFUSED_TOOL } from './shop.ts'
 import { DevTeam } from './team.ts'
 import { fetchReport, haveConverged, Screen, tableLines, withoutEarlier } from './view.ts'
 
-export interface ClusterOptions {
-  readonly nodes: number
-  readonly agents: number
-  /** The agents are the services of the shop instead of numbered ones. */
-  readonly hasShop: boolean
-  /** Instances of the demo service. */
-  readonly instances: number
-  readonly data: string
-  readonly fresh?: boolean
-  readonly httpPort: number
-  readonly meshPort: number
-  readonly fast?: boolean
-  readonly open: boolean
-  /** The imported servers run, and are callable. */
-  readonly start?: boolean
-  /** Paths of the files of editors. */
-  readonly import?: readonly string[]
-  readonly followed?: FollowedImport | undefined
-}
-
-/** Advice is then written for PowerShell. */
-const IS_WINDOWS = process.platform === 'win32'
 const REDRAW_MS = 1_000
 const READY_MS = 60_000
 /** Time after the start in which nodes that have not converged are shown as joining. */
@@ -118,21 +97,7 @@ export class Cluster {
         `${busy.length === 1 ? 'port' : 'ports'} ${busy.join(', ')} already in use, perhaps by another cluster. Stop it, or add \`${beside}\` to run another one beside it.`,
       )
     }
-    // The folder gets private keys, and it is often inside a project of the user.
-    if (mkdirSync(this.#dataDir, { recursive: true }) !== undefined)
-      writeFileSync(join(this.#dataDir, '.gitignore'), '*\n')
-    mkdirSync(join(this.#dataDir, 'logs'), { recursive: true })
-    if (this.#options.fresh) {
-      // Other files in the folder belong to the user.
-      removeMatches(
-        this.#dataDir,
-        /^(?:node-\d+(?:\.removed)?|(?:cluster|watcher)\.key|(?:editor|watcher|checkout)\.token|handover)$/,
-      )
-      removeMatches(this.#dataDir, AGENT_FOLDER)
-      for (const file of [OWNER_FILE, SECRET_FILE, SERVER_IDS_FILE]) rmSync(join(this.#dataDir, file), { force: true })
-      removeMatches(join(this.#dataDir, 'logs'), /^(?:node|agent|checkout)-\d+\.log$/)
-      for (const name of [...SHOP_AGENTS, SHOP_A2A]) rmSync(join(this.#dataDir, 'logs', `${name}.log`), { force: true })
-    }
+    prepareFolder(this.#dataDir, this.#options.fresh === true)
   }
 
   #startNode(plan: NodePlan, relayPort: number): Child {
@@ -225,11 +190,7 @@ export class Cluster {
   }
 
   #start(name: string, args: readonly string[], secret?: string, variables: NodeJS.ProcessEnv = {}): Child {
-    const secretFile = shellQuote(join(this.#options.data, SECRET_FILE))
-    const setting = IS_WINDOWS
-      ? `$env:ROLLCALL_SERVICE = Get-Content ${secretFile}; `
-      : `ROLLCALL_SERVICE=$(cat ${secretFile}) `
-    const variable = secret === undefined ? '' : setting
+    const variable = secret === undefined ? '' : secretSetting(this.#options.data)
     return new Child({
       name,
       args: [...process.argv.slice(1, 2), ...args],
@@ -274,35 +235,8 @@ export class Cluster {
     const pids = new Map([...this.#nodes, ...this.#agents].map(({ name, pid }) => [name, pid]))
     for (const { name, url } of this.#plans) this.#screen.print(`${name}  ${url}  (pid ${pids.get(name)})`)
     for (const { name, pid } of this.#agents) this.#screen.print(`${name}  (pid ${pid})`)
-    const victim = this.#agents.at(-1)
-    const { hasShop, agents, data } = this.#options
     const [first] = this.#plans
-    const registry = first?.url === DEFAULT_REGISTRY ? '' : ` --registry ${first?.url}`
-    const call = (what: string, words: string): void =>
-      this.#screen.print(`${what}: npx rollcall call ${words}${registry}`)
-    if (hasShop) {
-      call('to call a tool', `${TEAM}/inventory list_products`)
-      call('to be refused by a rule', `${TEAM}/inventory ${REFUSED_TOOL}`)
-      call('to give an agent a task', `${SHOP_A2A} "I want my money back"`)
-      this.#screen.print(
-        `to connect an editor: npx rollcall connect EDITOR --write ${this.#registryFlags(1).join(' ')}`,
-      )
-      this.#screen.print(`to see the calls in the dashboard: npx rollcall dashboard${registry}`)
-    }
-    const kill = `${IS_WINDOWS ? 'taskkill /F /PID' : 'kill -9'} ${victim?.pid}`
-    if (this.#options.instances > 0)
-      this.#screen.print(`to see the service ${DEMO_HANDLE}/${DEMO_SERVICE} lose an instance: ${kill}`)
-    if (this.#options.fast)
-      this.#screen.print(
-        "agents with Zynd's SDKs send a heartbeat every 30 s; start the cluster without --fast for them",
-      )
-    const agent = hasShop ? 'helpdesk' : 'agent-1'
-    if (agents > 0) this.#screen.print(`to ban a server: npx rollcall ban ${agent} --data ${shellQuote(data)}`)
-    if (this.#options.start) call('to call a tool', 'NAME TOOL')
-    else if (this.#options.followed !== undefined)
-      this.#screen.print(
-        'to run local servers, call tools through a node and get the entries for the editor: add --start',
-      )
+    for (const line of thingsToTry(this.#options, this.#urls, this.#agents.at(-1)?.pid)) this.#screen.print(line)
     this.#screen.print(`logs: ${this.#dataDir}/logs\nPress Ctrl-C to stop the cluster.`)
     if (this.#options.open && process.stdout.isTTY === true && first !== undefined) this.#openDashboard(first)
   }
@@ -393,10 +327,6 @@ export class Cluster {
       this.#screen.print(`${child.name} did not stop within ${waitMs / 1000} s and was killed; see ${child.logFile}`)
     }
   }
-}
-
-function removeMatches(folder: string, pattern: RegExp): void {
-  for (const name of readdirSync(folder)) if (pattern.test(name)) rmSync(join(folder, name), { recursive: true })
 }
 
 async function isReady(url: string): Promise<boolean> {

@@ -1,8 +1,8 @@
 import type { Invocation } from '@rollcall/connection'
 import { collect, UsageError } from '@rollcall/terminal'
 import { type Command, InvalidArgumentError } from 'commander'
-import type { ClusterOptions } from './cluster.ts'
 import { DEFAULT_DATA } from './files.ts'
+import type { ClusterOptions } from './options.ts'
 
 const NODES_MAX = 20
 const AGENTS_MAX = 100
