@@ -10,6 +10,8 @@ import type { Terminal } from '@rollcall/terminal'
 import { EXIT, LocalError, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { CHECKS, type CheckResult, runChecks } from './checks.ts'
+import type { Target } from './doctor.ts'
+import { watchersWithKey } from './watcher-key.ts'
 
 /** `rollcall doctor`: diagnoses why an entity is not shown as active. Exits with the code of the first failed check. */
 export const doctor = (command: Command) => {
@@ -33,12 +35,13 @@ export const doctor = (command: Command) => {
     if (file !== undefined) throw new UsageError('--file needs --editor.')
     const key = await keyIfAny(connection)
     const registry = connection.registries.urls[0] ?? ''
-    const own = key === undefined ? undefined : entityIdOf('agent', key.publicKey)
-    const id = text === undefined ? own : await findIfAnswered(terminal, connection, text)
-    const noEntity =
+    const { id, noEntity } =
       text === undefined
-        ? `no instance to check: pass its name or create a key (no key file at ${connection.keyFile.path})`
-        : `the node could not look up ${text}; its complete id needs no lookup`
+        ? await instanceOfKey(connection, registry, key)
+        : {
+            id: await findIfAnswered(terminal, connection, text),
+            noEntity: `the node could not look up ${text}; its complete id needs no lookup`,
+          }
     const target = {
       registry,
       id,
@@ -89,6 +92,23 @@ const diagnoseEditor = async (terminal: Terminal, installation: Installation): P
     ],
   })
   return first === undefined ? EXIT.ok : EXIT.failed
+}
+
+const instanceOfKey = async (
+  connection: Connection,
+  registry: string,
+  key: KeyPair | undefined,
+): Promise<Pick<Target, 'id' | 'noEntity'>> => {
+  const { path } = connection.keyFile
+  const none = (advice: string): Pick<Target, 'id' | 'noEntity'> => ({
+    id: undefined,
+    noEntity: `no instance to check: ${advice}`,
+  })
+  if (key === undefined) return none(`pass its name or create a key (no key file at ${path})`)
+  const watchers = await watchersWithKey(connection, registry, key)
+  if (watchers.length === 0) return { id: entityIdOf('agent', key.publicKey), noEntity: '' }
+  const noun = watchers.length === 1 ? 'watcher' : 'watchers'
+  return none(`${path} is the key of the ${noun} ${watchers.join(', ')}; pass the name of a service`)
 }
 
 /** Returns undefined if the node cannot answer now. The checks then report why. */
