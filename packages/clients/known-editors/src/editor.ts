@@ -64,6 +64,8 @@ export interface Editor {
   readonly expandsHome?: true
   /** Why a server has no command, if that is no mistake in this editor. */
   readonly withoutCommand?: string
+  /** Returns the headers that an entry has in other members than `headers`. It is asked about the entries of every file. */
+  headersIn?(server: JsonObject): JsonObject
   /** Returns the parts of a file, other than its top, in which it keeps a table of servers. */
   holdersIn?(top: JsonObject): readonly (Json | undefined)[]
   /**
@@ -143,6 +145,13 @@ export interface Spellings {
   readonly url?: readonly string[]
   /** Members with a credential. */
   readonly credentials?: readonly string[]
+  /** Members that `headersIn` reads. */
+  readonly headers?: readonly string[]
+  /** Members of an OAuth client with its id, and with its secret. */
+  readonly clientId?: readonly string[]
+  readonly clientSecret?: readonly string[]
+  /** Members that list the variables of the shell which a program gets. */
+  readonly passedVariables?: readonly string[]
   /** Members that list the only tools to show. */
   readonly showing?: readonly string[]
   /** Members that list tools to hide. */

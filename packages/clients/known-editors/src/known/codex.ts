@@ -1,11 +1,14 @@
 import type { Editor } from '../editor.ts'
 import { OWN, TOKEN_VARIABLE } from '../shared.ts'
+import { objectIn, textIn } from '../values.ts'
 
 /**
  * Codex begins without the tools of a server that takes more than a second to start, and does not say so. Marking our entry as
  * `required` would make it wait too, but then Codex would not start while the cluster is down.
  */
 const WAIT = { name: 'mcp_optional_startup_grace_ms', ms: 5_000 }
+
+const HEADER_MEMBERS = ['http_headers', 'env_http_headers', 'bearer_token_env_var']
 
 export const editor: Editor = {
   title: 'Codex',
@@ -38,17 +41,28 @@ export const editor: Editor = {
   signs: { table: true },
   spellings: {
     credentials: [
-      'http_headers',
-      'env_http_headers',
-      'bearer_token_env_var',
+      ...HEADER_MEMBERS,
       'bearer_token',
       'oauth_resource',
       'http_headers_helper',
       'http_headers_helper_env_vars',
     ],
+    headers: HEADER_MEMBERS,
+    clientId: ['client_id'],
+    clientSecret: ['client_secret'],
+    passedVariables: ['env_vars'],
     showing: ['enabled_tools'],
     hiding: ['disabled_tools'],
     folders: ['codex'],
   },
   syntax: 'none',
+  headersIn: (server) => {
+    const token = textIn(server.bearer_token_env_var)
+    const named = Object.entries(objectIn(server.env_http_headers)).map(([name, variable]) => [name, `\${${variable}}`])
+    return {
+      ...objectIn(server.http_headers),
+      ...Object.fromEntries(named),
+      ...(token === undefined ? {} : { Authorization: `Bearer \${${token}}` }),
+    }
+  },
 }

@@ -20,7 +20,7 @@ export const editor: Editor = {
   ownFile: ({ home, join }) => join(home, '.cursor', 'mcp.json'),
   layers: projectFirst('.cursor/mcp.json'),
   signs: { commonName: /\/mcp\.json$/, isDoubtfulInProject: true },
-  spellings: { folders: ['cursor'] },
+  spellings: { folders: ['cursor'], clientId: ['CLIENT_ID'], clientSecret: ['CLIENT_SECRET'] },
   syntax: 'braces',
   restrictions: {
     files: ({ workspace, machine: { home, join } }) => [

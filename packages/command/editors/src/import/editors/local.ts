@@ -1,6 +1,8 @@
 /** Reads a server that an editor starts as a program. */
+
 import { existsSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
+import { spelled } from '@rollcall/known-editors'
 import { isJsonObject, type JsonObject, nearestName, quoteText } from '@rollcall/protocol'
 import type { Environment } from '@rollcall/terminal'
 import { type Draft, objectIn, textIn, wordsIn } from '../found.ts'
@@ -21,7 +23,7 @@ export interface Surroundings {
 
 export const LEFT_OUT_PROGRAM = 'left out its command, arguments and environment'
 
-const SETTINGS = ['env', 'environment', 'env_vars', 'envFile', 'cwd']
+const SETTINGS = ['env', 'environment', ...spelled('passedVariables'), 'envFile', 'cwd']
 
 const withoutCommand = (server: JsonObject): string => {
   const typo = Object.keys(server).find(
@@ -84,11 +86,12 @@ export const readLocal = (
   else if (inFile === undefined) draft.notes.push('left out its tools: its envFile cannot be read')
   else if (!existsSync(folder)) draft.notes.push('left out its tools: its folder does not exist')
   else {
-    // The shell can stand in for an input of the editor. Codex passes on the variables in `env_vars`.
+    // The shell can stand in for an input of the editor.
     const outer = { ...loaded, ...place.machine.environment }
-    const named = [...given.map(([name]) => name), ...wordsIn(local.env_vars)].filter(
-      (name) => outer[name] !== undefined,
-    )
+    const named = [
+      ...given.map(([name]) => name),
+      ...spelled('passedVariables').flatMap((member) => wordsIn(local[member])),
+    ].filter((name) => outer[name] !== undefined)
     const environment = { ...Object.fromEntries(named.map((name) => [name, outer[name]])), ...own }
     const unset = given.flatMap(([name]) => (environment[name] === undefined ? [name] : []))
     const withheld = Object.keys(loaded).filter((name) => !Object.hasOwn(environment, name))

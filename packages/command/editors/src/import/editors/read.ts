@@ -1,7 +1,7 @@
 /** Reads the MCP servers in the file of an editor. */
 
 import { join } from 'node:path'
-import { type Disabled, EDITOR_NAMES, EDITORS, type EditorName, URL_MEMBERS } from '@rollcall/known-editors'
+import { type Disabled, EDITOR_NAMES, EDITORS, type EditorName, spelled, URL_MEMBERS } from '@rollcall/known-editors'
 import { isJsonObject, type Json, type JsonObject } from '@rollcall/protocol'
 import { machineOf } from '../../machine.ts'
 import { type Draft, objectIn, type Reading, textIn } from '../found.ts'
@@ -12,14 +12,7 @@ import { restrictionsIn } from './restrictions.ts'
 import { settingsAt } from './settings.ts'
 import { READ_ALWAYS, unreadIn } from './unread.ts'
 
-const READ_REMOTE = [
-  ...READ_ALWAYS,
-  ...URL_MEMBERS,
-  'headers',
-  'http_headers',
-  'env_http_headers',
-  'bearer_token_env_var',
-]
+const READ_REMOTE = [...READ_ALWAYS, ...URL_MEMBERS, 'headers', ...spelled('headers')]
 
 const isServer = (value: Json | undefined): boolean =>
   isJsonObject(value) && ['command', ...URL_MEMBERS].some((member) => value[member] !== undefined)
@@ -140,24 +133,17 @@ const readServer = (draft: Draft, server: JsonObject, surroundings: Surroundings
   draft.noteUnread(unreadIn(server, [...READ_REMOTE, ...(draft.oauthClient ? ['oauth', 'auth', 'scopes'] : [])]))
 }
 
-/** Cursor has `auth` with capitals, and Codex has underscores. */
 const clientOf = (server: JsonObject, { variables }: Surroundings): Draft['oauthClient'] => {
   const given = objectIn(server.oauth ?? server.auth)
-  const [id, secret] = [
-    given.clientId ?? given.client_id ?? given.CLIENT_ID,
-    given.clientSecret ?? given.client_secret ?? given.CLIENT_SECRET,
-  ].map((one) => variables.resolved(textIn(one) ?? ''))
+  const textOf = (usual: 'clientId' | 'clientSecret'): string | undefined => {
+    const [value] = [usual, ...spelled(usual)].flatMap((member) => given[member] ?? [])
+    return variables.resolved(textIn(value) ?? '')
+  }
+  const id = textOf('clientId')
+  const secret = textOf('clientSecret')
   const scopes = [given.scopes ?? given.scope ?? server.scopes ?? []].flat().join(' ').match(/\S+/g) ?? []
   return id ? { id, secret, scopes } : undefined
 }
 
-const headersOf = (server: JsonObject): JsonObject => {
-  const token = textIn(server.bearer_token_env_var)
-  const named = Object.entries(objectIn(server.env_http_headers)).map(([name, variable]) => [name, `\${${variable}}`])
-  return {
-    ...objectIn(server.headers),
-    ...objectIn(server.http_headers),
-    ...Object.fromEntries(named),
-    ...(token === undefined ? {} : { Authorization: `Bearer \${${token}}` }),
-  }
-}
+const headersOf = (server: JsonObject): JsonObject =>
+  Object.assign({}, objectIn(server.headers), ...Object.values(EDITORS).map((editor) => editor.headersIn?.(server)))
