@@ -50,6 +50,7 @@ export const TABLE: readonly Row[] = [
       'test/access/memory/children.',
       'test/browser/tools',
       'test/clients/same-as-direct',
+      'test/commands/credentials',
       'test/deploy/cluster-folder',
       'test/e2e/cli-doctor',
       'test/e2e/dev-',

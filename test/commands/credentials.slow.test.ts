@@ -21,31 +21,32 @@ import { until } from '../e2e/support/wait.ts'
  * `-` is a request without any, `stops` means that no request is sent, and `key` is a proof of the cluster key.
  */
 const TABLE = `
-has                      read          admin     rule      backup    register  teams      tokens        policy    verify               direct        relayed              watcher   bridge
-nothing                  - > -         stops     stops     stops     -         -          stops         stops     - > -                - > -         - > -                -         -
-option                   option > -    option    option    option    option    option     option        option    option > option      option > -    option > option      option    option
-variable                 variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
-file                     file > -      file      file      file      file      file       file          file      file > file          file > -      file > file          file      file
-url                      url > -       url       url       url       url       url        url           url       url > url            url > -       url > url            url       url
-admin                    - > -         admin     admin     admin     admin     -          admin         admin     - > -                - > -         - > -                admin     -
-login                    login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login
-node                     node > -      stops     stops     stops     node      node       stops         stops     node > -             node > -      node > -             node      node
-init                     init > -      init      init      init      init      init       init          init      init > -             init > -      init > init          -         -
-key                      - > -         stops     stops     stops     -         key        key           key       - > -                - > -         - > -                -         -
-option, variable, admin  option > -    option    option    option    option    option     option        option    option > option      option > -    option > option      option    option
-variable, file           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
-variable, admin          variable > -  admin     admin     admin     admin     variable   admin         admin     variable > variable  variable > -  variable > variable  admin     variable
-variable, login          variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
-empty-option, login      - > -         stops     stops     stops     -         -          stops         stops     - > -                - > -         - > -                -         -
-admin, login             login > -     admin     admin     admin     admin     login      admin         admin     login > -            login > -     login > login        admin     login
-variable, node           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
-login, node              login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login
-variable, init           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable
-login, init              login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login
-admin, init              init > -      admin     admin     admin     admin     init       admin         admin     init > -             init > -      init > init          admin     -
-key, variable            variable > -  variable  variable  variable  variable  variable   key&variable  variable  variable > variable  variable > -  variable > variable  variable  variable
-key, login               login > -     login     login     login     login     key&login  key&login     login     login > -            login > -     login > login        login     login
-key, node                node > -      stops     stops     stops     node      key        key           key       node > -             node > -      node > -             node      node
+has                      read          admin     rule      backup    register  teams      tokens        policy    verify               direct        relayed              connect   watcher   bridge
+nothing                  - > -         stops     stops     stops     -         -          stops         stops     - > -                - > -         - > -                -         -         -
+option                   option > -    option    option    option    option    option     option        option    option > option      option > -    option > option      option    option    option
+variable                 variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable  variable
+file                     file > -      file      file      file      file      file       file          file      file > file          file > -      file > file          file      file      file
+url                      url > -       url       url       url       url       url        url           url       url > url            url > -       url > url            url       url       url
+admin                    - > -         admin     admin     admin     admin     -          admin         admin     - > -                - > -         - > -                -         admin     -
+login                    login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login     login
+node                     node > -      stops     stops     stops     node      node       stops         stops     node > -             node > -      node > -             node      node      node
+init                     init > -      init      init      init      init      init       init          init      init > -             init > -      init > init          -         -         -
+key                      - > -         stops     stops     stops     -         key        key           key       - > -                - > -         - > -                -         -         -
+option, variable, admin  option > -    option    option    option    option    option     option        option    option > option      option > -    option > option      option    option    option
+variable, file           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable  variable
+variable, admin          variable > -  admin     admin     admin     admin     variable   admin         admin     variable > variable  variable > -  variable > variable  variable  admin     variable
+variable, login          variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable  variable
+empty-option, login      - > -         stops     stops     stops     -         -          stops         stops     - > -                - > -         - > -                -         -         -
+admin, login             login > -     admin     admin     admin     admin     login      admin         admin     login > -            login > -     login > login        login     admin     login
+variable, node           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable  variable
+login, node              login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login     login
+variable, init           variable > -  variable  variable  variable  variable  variable   variable      variable  variable > variable  variable > -  variable > variable  variable  variable  variable
+login, init              login > -     login     login     login     login     login      login         login     login > -            login > -     login > login        login     login     login
+admin, init              init > -      admin     admin     admin     admin     init       admin         admin     init > -             init > -      init > init          -         admin     -
+node, init               init > -      init      init      init      init      init       init          init      init > -             init > -      init > init          node      node      node
+key, variable            variable > -  variable  variable  variable  variable  variable   key&variable  variable  variable > variable  variable > -  variable > variable  variable  variable  variable
+key, login               login > -     login     login     login     login     key&login  key&login     login     login > -            login > -     login > login        login     login     login
+key, node                node > -      stops     stops     stops     node      key        key           key       node > -             node > -      node > -             node      node      node
 `
 
 const DIRECT = `zns:${'d'.repeat(32)}`
@@ -124,6 +125,7 @@ const KINDS = {
   verify: 'audit verify --node VERIFIED',
   direct: `call ${DIRECT} /path`,
   relayed: `call ${RELAYED} /path`,
+  connect: 'connect cursor --tools shop/till',
   watcher: 'run --file SERVICES',
   bridge: 'mcp',
 }

@@ -1,4 +1,4 @@
-/** The limits of a watcher's file. `npm run bench -- files` measures what reading and refusing cost. */
+/** The limits of a watcher's file. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'

@@ -5,8 +5,7 @@ import { join } from 'node:path'
 import { type ClientOptions, RollcallClient, type RollcallError, Team } from '@rollcall/client'
 import { findNodeToken, nativeSigner, tokenTextOf } from '@rollcall/identity/node'
 import type { Signer } from '@rollcall/protocol'
-import type { Surroundings, Terminal } from '@rollcall/terminal'
-import { homeOf } from '@rollcall/terminal'
+import { homeOf, type Surroundings, type Terminal } from '@rollcall/terminal'
 import { type Credential, chooseCredential, type Purpose } from './credentials/credential.ts'
 import { GivenTokens, type TokenOptions } from './credentials/given-tokens.ts'
 import { KeyFile } from './credentials/key-file.ts'
@@ -33,7 +32,7 @@ export interface ConnectionOptions extends TokenOptions {
 }
 
 export class Connection {
-  readonly terminal: Surroundings
+  readonly surroundings: Surroundings
   readonly given: GivenTokens
   readonly keyFile: KeyFile
   #options: ConnectionOptions
@@ -43,16 +42,16 @@ export class Connection {
 
   constructor(options: ConnectionOptions, terminal: Surroundings) {
     this.#options = options
-    this.terminal = terminal
+    this.surroundings = terminal
     this.given = new GivenTokens(options, terminal)
     this.keyFile = new KeyFile(options.key, terminal)
   }
 
   /** Registries that commands use, and the source of that choice. @throws UsageError for an invalid URL. */
   get registries(): ChosenRegistries {
-    const chosen = chooseRegistries(this.#options, this.terminal.environment)
+    const chosen = chooseRegistries(this.#options, this.surroundings.environment)
     if (this.#saved === undefined) {
-      this.#saved = { cluster: savedClusterOf(this.terminal.environment, chosen), name: chosen.context }
+      this.#saved = { cluster: savedClusterOf(this.surroundings.environment, chosen), name: chosen.context }
       // No request comes before this choice.
       if (this.#saved.cluster?.ca !== undefined) trustCa(this.#saved.cluster.ca)
     }
@@ -76,7 +75,7 @@ export class Connection {
   }
 
   with(options: Partial<ConnectionOptions>): Connection {
-    return new Connection({ ...this.#options, ...options }, this.terminal)
+    return new Connection({ ...this.#options, ...options }, this.surroundings)
   }
 
   client(signer?: Signer): RollcallClient {
@@ -112,7 +111,7 @@ export class Connection {
   }
 
   optionsWithoutToken(registries: readonly string[]): ClientOptions {
-    return { registries, onWarning: (text) => this.terminal.warn(text), ...this.#proof }
+    return { registries, onWarning: (text) => this.surroundings.warn(text), ...this.#proof }
   }
 
   /** Adds a proof of the cluster key to the requests of all later clients. */
@@ -124,7 +123,7 @@ export class Connection {
   credential(purpose: Purpose = {}): Credential {
     const registries = (): readonly string[] => this.registries.urls
     const login = (): Login | undefined => {
-      this.#login ??= Login.of(this.terminal, registries())
+      this.#login ??= Login.of(this.surroundings, registries())
       return this.#login
     }
     return chooseCredential({ registries, given: this.given, login, initToken: () => this.#initToken() }, purpose)
@@ -151,8 +150,10 @@ export class Connection {
 
   /** Reads the token for each request, because a restart of the node replaces it. A proof of the cluster key needs none. */
   nodeToken(url: string): string | undefined {
-    if (this.#proof.fetch !== undefined || this.credential().kind !== 'node') return undefined
-    return findNodeToken(url, homeOf(this.terminal.environment), this.#options.nodeData ?? 'data')
+    const { kind } = this.credential()
+    // The link to the dashboard has this token also where requests carry that of `cluster init`.
+    if (this.#proof.fetch !== undefined || (kind !== 'node' && kind !== 'init')) return undefined
+    return findNodeToken(url, homeOf(this.surroundings.environment), this.#options.nodeData ?? 'data')
   }
 
   /** For a request to the cluster in use that no client sends, such as one to its relay. */
@@ -181,7 +182,7 @@ export class Connection {
     if (folder === undefined) return undefined
     const path = join(folder, ADMIN_TOKEN_FILE)
     if (!existsSync(path)) {
-      this.terminal.warn(
+      this.surroundings.warn(
         `${path} is missing. If you have moved its folder, run \`rollcall cluster init\` with the new path.`,
       )
       return undefined

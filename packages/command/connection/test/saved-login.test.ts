@@ -74,7 +74,7 @@ test('a watcher and a call through a node have the login too', async (t) => {
   await logIn()
   const connection = connectionAt(desk)
   assert.equal(await watcherTokens(connection).registry.token(), savedLogins(desk)[0].token)
-  const call = callThroughNode(connection.terminal, connection, 'none', { name: 'a', arguments: '{}' }, t.signal)
+  const call = callThroughNode(connection.surroundings, connection, 'none', { name: 'a', arguments: '{}' }, t.signal)
   await assert.rejects(call, { code: 'service_not_found' })
 })
 

@@ -1,8 +1,15 @@
 /** What `rollcall dev --import --start` tells about the imported servers: which work, which fail and why, and the editor's entries. */
 import { basename } from 'node:path'
 import type { Service } from '@rollcall/client'
-import type { Draft, Imported } from '@rollcall/editors'
-import { copyOf, lacksTools, listedNameOf, originalOf, textIfReadable } from '@rollcall/editors'
+import {
+  copyOf,
+  type Draft,
+  type Imported,
+  lacksTools,
+  listedNameOf,
+  originalOf,
+  textIfReadable,
+} from '@rollcall/editors'
 import { EDITORS, type EditorName, entryLines, serviceUrlOf } from '@rollcall/known-editors'
 import { causeOf, cutText, serviceNameOf } from '@rollcall/protocol'
 import { shellQuote, terminalLine } from '@rollcall/terminal'

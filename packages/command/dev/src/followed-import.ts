@@ -1,12 +1,18 @@
 /** The files that `rollcall dev --import` reads, and reads again when one of them or of their editors' settings changes. */
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { Draft, KnownTools, Reading } from '@rollcall/editors'
-import { copyOf, type Imported, imported, originalOf } from '@rollcall/editors'
+import {
+  copyOf,
+  type Draft,
+  type Imported,
+  imported,
+  type KnownTools,
+  originalOf,
+  type Reading,
+} from '@rollcall/editors'
 import { writeUserFile } from '@rollcall/identity/node'
 import type { Json, JsonObject } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { ServerIds } from './server-ids.ts'
 
 interface FollowedInit {

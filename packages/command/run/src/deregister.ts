@@ -1,6 +1,5 @@
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Invocation } from '@rollcall/connection'
-import { signerInUse } from '@rollcall/connection'
+import { type Invocation, signerInUse } from '@rollcall/connection'
 import { nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, objectAt } from '@rollcall/protocol'
 import { ENTITY_OR_OWN, findEntityToChange, signsFor } from '@rollcall/services'

@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { withTokenOption } from '@rollcall/connection'
+import { type Invocation, withTokenOption } from '@rollcall/connection'
 import { limitYoungGeneration } from '@rollcall/node/young-generation'
 import { withProfileOptions } from '@rollcall/services'
 import { durationMs, groupOptions, keepHeapSmall, stopWithDev } from '@rollcall/terminal'

@@ -1,12 +1,19 @@
 import { constants } from 'node:os'
 import { type Entity, RollcallError, type ServiceDetail } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import { mayOnlyCall } from '@rollcall/connection'
+import { type Connection, type Invocation, mayOnlyCall } from '@rollcall/connection'
 import { routableOrAll } from '@rollcall/core'
 import { isJsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { findNamed, findService, type Named, rulesOf } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, collect, durationMs, EXIT, onStopSignal, parseHeaders, UsageError } from '@rollcall/terminal'
+import {
+  CommandError,
+  collect,
+  durationMs,
+  EXIT,
+  onStopSignal,
+  parseHeaders,
+  type Terminal,
+  UsageError,
+} from '@rollcall/terminal'
 import { type Command, InvalidArgumentError } from 'commander'
 import type { ToolCall } from '../call/call-tool.ts'
 import { argumentsIn, readData } from '../call/data.ts'

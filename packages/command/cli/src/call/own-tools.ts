@@ -2,8 +2,7 @@
 
 import type { Connection } from '@rollcall/connection'
 import { AGENT_TOOL, canonicalJson, isJsonObject, objectAt } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { callAgent } from './call-agent.ts'
 import { argumentsIn } from './data.ts'
 import { isPath } from './target.ts'

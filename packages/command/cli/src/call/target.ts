@@ -5,8 +5,7 @@ import type { Connection } from '@rollcall/connection'
 import { routable } from '@rollcall/core'
 import { compareText, isJsonObject, parseEntityId } from '@rollcall/protocol'
 import { ambiguous, anyRoute, getAnywhere, healthIn, healthInWords, type Named } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { ago, CommandError, EXIT, UsageError } from '@rollcall/terminal'
+import { ago, CommandError, EXIT, type Terminal, UsageError } from '@rollcall/terminal'
 
 export interface Target {
   readonly id: string

@@ -2,8 +2,7 @@
 import { errorSpec, RollcallError, ToolError } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
 import type { CallProgress } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError } from '@rollcall/terminal'
+import { CommandError, type Terminal } from '@rollcall/terminal'
 import type { ToolCall } from './call-tool.ts'
 import { progressText, showResult } from './tool-result.ts'
 

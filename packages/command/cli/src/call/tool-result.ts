@@ -1,7 +1,6 @@
 import type { CallToolResult, Progress } from '@modelcontextprotocol/client'
 import { textAt, withTextAt } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT, WrittenJson } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal, WrittenJson } from '@rollcall/terminal'
 import { forTerminal } from './call-path.ts'
 
 export const progressText = ({ progress, total, message }: Progress): string =>

@@ -15,8 +15,7 @@ import {
   sessionEntity,
 } from '@rollcall/client'
 import type { ClusterStatus } from '@rollcall/cluster'
-import type { Connection } from '@rollcall/connection'
-import { allEntities } from '@rollcall/connection'
+import { allEntities, type Connection } from '@rollcall/connection'
 import { type KeyPair, nativeSigner } from '@rollcall/identity/node'
 import { type EntityId, entityIdOf, entityTypeOf, withOpenUrls } from '@rollcall/protocol'
 import { healthIn, rulesOf, useSentence } from '@rollcall/services'

@@ -13,8 +13,7 @@ import {
   type UptimeReport,
   uptimeLines,
 } from '@rollcall/services'
-import type { Terminal, Views } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError, type Views } from '@rollcall/terminal'
 import type { Command } from 'commander'
 
 /** Maximum that a node returns. */

@@ -1,9 +1,10 @@
 import type { Entity, RollcallClient, Service } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
 import {
   type Answer,
   agreement,
   askAll,
+  type Connection,
+  type Invocation,
   type NodeAnswer,
   printAnswer,
   type WatchOptions,
@@ -24,8 +25,7 @@ import {
   statusInWords,
   useSentence,
 } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { ago, EXIT, facts, statusStyle, table } from '@rollcall/terminal'
+import { ago, EXIT, facts, statusStyle, type Terminal, table } from '@rollcall/terminal'
 import { wayOf } from '@rollcall/utils/service-use'
 import type { Command } from 'commander'
 

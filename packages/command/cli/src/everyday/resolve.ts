@@ -9,8 +9,7 @@ import {
   resolveOrSuggest,
   teamAndNameIn,
 } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { facts, LocalError, UsageError } from '@rollcall/terminal'
+import { facts, LocalError, type Terminal, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 
 /** `rollcall resolve`: prints the address to which a name sends its callers. */

@@ -2,8 +2,7 @@
 import { RollcallError } from '@rollcall/client'
 import type { Answer, Connection } from '@rollcall/connection'
 import { isJsonObject, type JsonObject } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { EXIT, shellQuote } from '@rollcall/terminal'
+import { EXIT, shellQuote, type Terminal } from '@rollcall/terminal'
 import { describeTool } from '../call/tool-id.ts'
 
 interface ToolSearch {

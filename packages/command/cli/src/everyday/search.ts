@@ -1,6 +1,14 @@
 import { type RollcallClient, RollcallError, type SearchHit, type SearchPage, type SearchQuery } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import { type Answer, agreement, askAll, printAnswer, type WatchOptions, withWatchOption } from '@rollcall/connection'
+import {
+  type Answer,
+  agreement,
+  askAll,
+  type Connection,
+  type Invocation,
+  printAnswer,
+  type WatchOptions,
+  withWatchOption,
+} from '@rollcall/connection'
 import { cutText, type EntityType, type Status } from '@rollcall/protocol'
 import {
   callsInWords,
@@ -12,8 +20,7 @@ import {
   serviceTable,
   stateOfService,
 } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { collect, count, EXIT, table, typeOption } from '@rollcall/terminal'
+import { collect, count, EXIT, type Terminal, table, typeOption } from '@rollcall/terminal'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { searchTools } from './search-tools.ts'
 

@@ -1,7 +1,5 @@
-import type { Connection, Invocation } from '@rollcall/connection'
-import { mayOnlyCall } from '@rollcall/connection'
-import type { JsonObject } from '@rollcall/protocol'
-import { revealed } from '@rollcall/protocol'
+import { type Connection, type Invocation, mayOnlyCall } from '@rollcall/connection'
+import { type JsonObject, revealed } from '@rollcall/protocol'
 import {
   changeLines,
   countText,
@@ -15,8 +13,7 @@ import {
   useSentence,
   variantLines,
 } from '@rollcall/services'
-import type { Terminal, Views } from '@rollcall/terminal'
-import { ago, table, UsageError } from '@rollcall/terminal'
+import { ago, type Terminal, table, UsageError, type Views } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { searchTools } from './search-tools.ts'
 

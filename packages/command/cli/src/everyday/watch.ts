@@ -10,8 +10,7 @@ import {
   statusInWords,
   teamAndNameIn,
 } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { EXIT, onStopSignal } from '@rollcall/terminal'
+import { EXIT, onStopSignal, type Terminal } from '@rollcall/terminal'
 import type { Command } from 'commander'
 
 interface Options {

@@ -2,8 +2,7 @@
 
 import type { ConnectionOptions, Invocation, Verb } from '@rollcall/connection'
 import { otherVariables } from '@rollcall/node/variable-names'
-import type { OutputOptions, Terminal } from '@rollcall/terminal'
-import { collect, VERSION } from '@rollcall/terminal'
+import { collect, type OutputOptions, type Terminal, VERSION } from '@rollcall/terminal'
 import { type Argument, Command, type Option, type OutputConfiguration } from 'commander'
 import { EXAMPLES } from './examples.ts'
 import { mainHelp, rejectUnknownVerb } from './help.ts'

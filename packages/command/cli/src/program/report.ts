@@ -3,10 +3,10 @@ import { errorSpec, RollcallError } from '@rollcall/client'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '@rollcall/connection'
 import { ERRORS, type JsonObject } from '@rollcall/protocol'
 import { statusInWords } from '@rollcall/services'
-import type { ChangesSoFar } from '@rollcall/terminal'
 import {
   AmbiguousError,
   type Candidate,
+  type ChangesSoFar,
   CommandError,
   EXIT,
   LocalError,

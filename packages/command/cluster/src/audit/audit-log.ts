@@ -1,7 +1,5 @@
-import type { Invocation } from '@rollcall/connection'
-import { clusterKeyIfAny, type DataOptions, lifetimeMs, withDataOptions } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { count, EXIT } from '@rollcall/terminal'
+import { clusterKeyIfAny, type DataOptions, type Invocation, lifetimeMs, withDataOptions } from '@rollcall/connection'
+import { count, EXIT, type Terminal } from '@rollcall/terminal'
 import { type Command, Option } from 'commander'
 import {
   type CallPage,

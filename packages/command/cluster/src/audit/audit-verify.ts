@@ -55,7 +55,7 @@ const verifyChains = async (
   const trimmed = [...new Set([...named, ...urls])]
   // The user has named the URLs of --node too, so they get what --registry would. Announced ones get nothing.
   const clientOf = (some: readonly string[], limits = {}): RollcallClient => {
-    const isOfOption = some.every((url) => trimmed.includes(url)) && !some.every((url) => urls.includes(url))
+    const isOfOption = some.every((url) => named.includes(url) && !urls.includes(url))
     const options = (isOfOption ? connection.at(some) : connection).clientOptions(some)
     return new RollcallClient({ ...options, ...limits })
   }

@@ -1,6 +1,12 @@
 import { errorOfAnswer, proxiedFetch, RollcallError } from '@rollcall/client'
-import type { Invocation } from '@rollcall/connection'
-import { adminToken, type DataOptions, dataFolder, withDataOptions, withTokenOption } from '@rollcall/connection'
+import {
+  adminToken,
+  type DataOptions,
+  dataFolder,
+  type Invocation,
+  withDataOptions,
+  withTokenOption,
+} from '@rollcall/connection'
 import type { BackupSummary } from '@rollcall/data'
 import { withoutTeamKey } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'

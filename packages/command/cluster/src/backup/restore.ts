@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { type DataOptions, dataFolder, withDataOptions } from '@rollcall/connection'
+import { type DataOptions, dataFolder, type Invocation, withDataOptions } from '@rollcall/connection'
 import { shellQuote } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { withBackups } from './backup-failure.ts'

@@ -2,12 +2,17 @@
 
 import type { ConfirmationJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { clusterKey, ForeignKeyError } from '@rollcall/connection'
-import type { JsonObject } from '@rollcall/protocol'
-import { type Decision, type DecisionKind, LIMITS, parseSubject, type Subject, signDecision } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Connection, clusterKey, type DataOptions, ForeignKeyError } from '@rollcall/connection'
+import {
+  type Decision,
+  type DecisionKind,
+  type JsonObject,
+  LIMITS,
+  parseSubject,
+  type Subject,
+  signDecision,
+} from '@rollcall/protocol'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 
 const NAMED_MAX = 3
 

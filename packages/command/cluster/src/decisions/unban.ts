@@ -1,7 +1,7 @@
-import type { Invocation } from '@rollcall/connection'
 import {
   clusterKey,
   type DataOptions,
+  type Invocation,
   reportRestriction,
   type StrictOptions,
   withDataOptions,

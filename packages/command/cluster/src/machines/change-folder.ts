@@ -6,8 +6,7 @@ import { ADMIN_TOKEN_FILE, MACHINES_FILE, type Machine, readMachines, saveMachin
 import { CLUSTER_KEY_FILE } from '@rollcall/data'
 import { writeUserFile } from '@rollcall/identity/node'
 import { equalBytes } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { invitationOf } from './admit.ts'
 import { leaveContext } from './own-context.ts'
 

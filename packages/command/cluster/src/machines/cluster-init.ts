@@ -1,6 +1,7 @@
-import type { Connection, Invocation } from '@rollcall/connection'
 import {
+  type Connection,
   type DataOptions,
+  type Invocation,
   MACHINES_FILE,
   MESH_PORT,
   namesKey,
@@ -10,10 +11,8 @@ import {
 } from '@rollcall/connection'
 import type { SetUpNode } from '@rollcall/node'
 import { type HostPort, isLoopback, isUnspecified, parseHostPort } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { collect, UsageError } from '@rollcall/terminal'
-import type { Command } from 'commander'
-import { InvalidArgumentError } from 'commander'
+import { collect, type Terminal, UsageError } from '@rollcall/terminal'
+import { type Command, InvalidArgumentError } from 'commander'
 
 interface Options extends DataOptions {
   readonly node?: readonly HostPort[]

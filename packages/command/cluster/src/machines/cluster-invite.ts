@@ -1,6 +1,5 @@
 import { dirname } from 'node:path'
-import type { Invocation } from '@rollcall/connection'
-import { type DataOptions, readMachines, withClusterKey, withDataOptions } from '@rollcall/connection'
+import { type DataOptions, type Invocation, readMachines, withClusterKey, withDataOptions } from '@rollcall/connection'
 import { isUnspecified, parseNodeId, type Result } from '@rollcall/protocol'
 import { collect, UsageError, withVariables } from '@rollcall/terminal'
 import type { Command } from 'commander'

@@ -1,9 +1,15 @@
 /** Tells the operator what `cluster init` has written, and the lines that bring it to the machines. */
 import { join } from 'node:path'
-import type { Connection } from '@rollcall/connection'
-import { ADMIN_TOKEN_FILE, CA_FILE, type Machine, MESH_PORT, shortPath, urlOf } from '@rollcall/connection'
-import type { Views } from '@rollcall/terminal'
-import { shellQuote } from '@rollcall/terminal'
+import {
+  ADMIN_TOKEN_FILE,
+  CA_FILE,
+  type Connection,
+  type Machine,
+  MESH_PORT,
+  shortPath,
+  urlOf,
+} from '@rollcall/connection'
+import { shellQuote, type Views } from '@rollcall/terminal'
 import { endOf } from './certificates.ts'
 import { UPDATE_FILE } from './templates.ts'
 import type { WrittenFolder } from './write-folder.ts'

@@ -1,8 +1,7 @@
 /** The context that belongs to the folder of a cluster. */
 import { basename } from 'node:path'
 import { type Machine, readContexts, type SavedCluster, savedName, urlOf, writeContexts } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 
 /** The context has the name of the folder. @throws UsageError if another cluster has that name. */
 export const contextNameFor = ({ environment }: Terminal, folder: string, machines: readonly Machine[]): string => {

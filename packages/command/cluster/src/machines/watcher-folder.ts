@@ -2,11 +2,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Connection } from '@rollcall/connection'
-import { CA_FILE } from '@rollcall/connection'
+import { CA_FILE, type Connection } from '@rollcall/connection'
 import { writeSecretFile } from '@rollcall/identity/node'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { ownImage, writeImage } from './image.ts'
 import { SERVICES_YAML, watcherCompose } from './templates.ts'
 

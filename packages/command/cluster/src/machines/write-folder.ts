@@ -32,8 +32,7 @@ import {
   readStoredMembership,
 } from '@rollcall/node'
 import { equalBytes, type HostPort, type NodeId, nodeIdOf, parseNodeId } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { isAffirmed, shellQuote, UsageError } from '@rollcall/terminal'
+import { isAffirmed, shellQuote, type Terminal, UsageError } from '@rollcall/terminal'
 import { withBackups } from '../backup/backup-failure.ts'
 import { type Admitted, admit } from './admit.ts'
 import { pemOfKey } from './certificates.ts'

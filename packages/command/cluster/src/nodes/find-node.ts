@@ -2,8 +2,7 @@
 
 import type { Connection } from '@rollcall/connection'
 import { foldText, type NodeId, parseNodeId } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT, UsageError } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal, UsageError } from '@rollcall/terminal'
 
 /** Description of an argument that names a node. */
 export const NODE = 'name, id or unique start of the id, as shown by `node peers`'

@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { adminToken, withTokenOption } from '@rollcall/connection'
+import { adminToken, type Invocation, withTokenOption } from '@rollcall/connection'
 import { EXIT } from '@rollcall/terminal'
 import type { Command } from 'commander'
 

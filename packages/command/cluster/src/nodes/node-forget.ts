@@ -1,9 +1,14 @@
 import { type ClusterNode, errorSpec, RollcallError } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import { adminToken, type ClusterView, clusterViews, withTokenOption } from '@rollcall/connection'
+import {
+  adminToken,
+  type ClusterView,
+  type Connection,
+  clusterViews,
+  type Invocation,
+  withTokenOption,
+} from '@rollcall/connection'
 import { fail } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT, LocalError } from '@rollcall/terminal'
+import { CommandError, EXIT, LocalError, type Terminal } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { named } from './find-node.ts'
 

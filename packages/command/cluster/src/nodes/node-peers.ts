@@ -1,7 +1,6 @@
 import type { ClusterNode } from '@rollcall/client'
 import type { Invocation } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { ago, EXIT, statusStyle, table } from '@rollcall/terminal'
+import { ago, EXIT, statusStyle, type Terminal, table } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { healthLines, problemsIn } from './cluster-health.ts'
 import { countsOf, textOf } from './node-status.ts'

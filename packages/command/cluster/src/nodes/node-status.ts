@@ -1,8 +1,13 @@
 import { type ClusterNode, pause, RollcallError, systemClock } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import { type Answer, printAnswer, type WatchOptions, withWatchOption } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { durationMs, EXIT, facts, statusStyle } from '@rollcall/terminal'
+import {
+  type Answer,
+  type Connection,
+  type Invocation,
+  printAnswer,
+  type WatchOptions,
+  withWatchOption,
+} from '@rollcall/connection'
+import { durationMs, EXIT, facts, statusStyle, type Terminal } from '@rollcall/terminal'
 import { type Command, Option } from 'commander'
 import { type ClusterStatus, healthLines, healthWord } from './cluster-health.ts'
 import { machineProblems } from './silent-machines.ts'

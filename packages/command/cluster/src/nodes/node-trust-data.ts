@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Invocation } from '@rollcall/connection'
-import { type DataOptions, dataFolder, withDataOptions } from '@rollcall/connection'
+import { type DataOptions, dataFolder, type Invocation, withDataOptions } from '@rollcall/connection'
 import { trustData } from '@rollcall/data/files'
 import { UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'

@@ -1,8 +1,7 @@
 /** A cluster knows nothing of a machine that has never started, or whose port for clients is closed. The folder of `cluster init` does. */
 
 import { RollcallError } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { type Machine, MESH_PORT, readMachines, urlOf } from '@rollcall/connection'
+import { type Connection, type Machine, MESH_PORT, readMachines, urlOf } from '@rollcall/connection'
 import type { ClusterStatus } from './cluster-health.ts'
 
 const TIMEOUT_MS = 3_000

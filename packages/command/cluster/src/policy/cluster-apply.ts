@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { withDataOptions, withTokenOption } from '@rollcall/connection'
+import { type Invocation, withDataOptions, withTokenOption } from '@rollcall/connection'
 import type { Command } from 'commander'
 import type { ApplyOptions } from './apply.ts'
 

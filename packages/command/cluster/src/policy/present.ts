@@ -80,7 +80,8 @@ const operatorClient = async (
   const isNamed = (options.data ?? options.config) !== undefined
   const hasToken = hasGivenToken(connection)
   // The registry of someone else could repeat a request that the key of this machine has signed.
-  const isMeant = isAtThisMachine(connection) || Boolean(connection.terminal.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
+  const isMeant =
+    isAtThisMachine(connection) || Boolean(connection.surroundings.environment.ROLLCALL_MESH_CLUSTER_KEY_FILE)
   const key =
     (isNamed || prefersKey || (!hasToken && isMeant)) &&
     (await clusterKey(connection, options).catch((error: unknown) => {

@@ -3,8 +3,7 @@
 import type { WantedPolicy } from '@rollcall/access'
 import { readInputFile, readInputStream } from '@rollcall/identity/node'
 import { type FileProblem, fileProblem, parseTomlFile } from '@rollcall/node/config'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { lineOf } from './lines.ts'
 import { PolicyReader, SHOWN_MAX } from './reader.ts'
 

@@ -1,7 +1,6 @@
 /** Turns the tables of a policy file into settings, teams and rules. Names count in any case, apart from those of tools and claims. */
 
-import type { WantedPolicy } from '@rollcall/access'
-import { oversizeIn } from '@rollcall/access'
+import { oversizeIn, type WantedPolicy } from '@rollcall/access'
 import type { AdminRulesJson, AssertedJson } from '@rollcall/answers'
 import { type FileProblem, readPolicySettings } from '@rollcall/node/config'
 import {

@@ -1,8 +1,8 @@
-import type { Invocation } from '@rollcall/connection'
 import {
   adminClient,
   adminToken,
   type DataOptions,
+  type Invocation,
   invitationsOfKey,
   withDataOptions,
   withKeyOrToken,

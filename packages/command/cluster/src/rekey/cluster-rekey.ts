@@ -167,7 +167,7 @@ const readCluster = (connection: Connection, options: Options): Promise<Read> =>
     const query = { since_seconds: String(RECENT_DAYS * 86_400), limit: '1000' }
     const page = await readChanges(connection, query, token).catch((error: unknown): ChangePage => {
       if (!(error instanceof RollcallError)) throw error
-      connection.terminal.warn(`cannot list the recent instances: ${error.message}`)
+      connection.surroundings.warn(`cannot list the recent instances: ${error.message}`)
       return { changes: [], has_more: true, unanswered: [], gaps: [] }
     })
     return { control, recent: { ...page, changes: page.changes.filter(({ action }) => action === 'register') } }

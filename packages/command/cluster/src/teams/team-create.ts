@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { withDataOptions } from '@rollcall/connection'
+import { type Invocation, withDataOptions } from '@rollcall/connection'
 import type { Terminal } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { type TeamKeyOptions, withTeamName } from '../tokens/team-keys.ts'

@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { clusterKeyIfAny, type DataOptions, withDataOptions } from '@rollcall/connection'
+import { clusterKeyIfAny, type DataOptions, type Invocation, withDataOptions } from '@rollcall/connection'
 import { table } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { listTeams } from '../tokens/team-keys.ts'

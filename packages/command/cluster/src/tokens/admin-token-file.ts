@@ -60,6 +60,6 @@ export const ownTokenFile = async (terminal: Terminal, options: DataOptions): Pr
 export const atOwnNode = async (connection: Connection, options: TokenFileOptions): Promise<Connection> => {
   if (options.file !== undefined || connection.registries.source !== 'default') return connection
   if (hasGivenToken(connection) && !namesKey(connection, options)) return connection
-  const urls = originsOfNode(await dataFolder(connection.terminal, options))
+  const urls = originsOfNode(await dataFolder(connection.surroundings, options))
   return urls.length === 0 || urls.includes(DEFAULT_REGISTRY) ? connection : connection.at(urls)
 }

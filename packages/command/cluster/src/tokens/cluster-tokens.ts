@@ -1,8 +1,16 @@
 /** Lists and revokes the tokens of the whole cluster. */
 import type { ConfirmationJson, TokenJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { adminClient, adminToken, clusterKey, ForeignKeyError, givenToken, withKeyOrToken } from '@rollcall/connection'
+import {
+  adminClient,
+  adminToken,
+  type Connection,
+  clusterKey,
+  type DataOptions,
+  ForeignKeyError,
+  givenToken,
+  withKeyOrToken,
+} from '@rollcall/connection'
 import {
   CLUSTER_TOKEN_PREFIX,
   hashOfToken,
@@ -11,8 +19,7 @@ import {
   tokenIdOf,
   withoutTeamKey,
 } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import { submitDecision } from '../decisions/decide.ts'
 
 export const listClusterTokens = async (

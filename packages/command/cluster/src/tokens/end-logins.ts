@@ -1,7 +1,6 @@
 /** Lets an admin end the logins of one person, by their subject or their name. */
 import type { RuleOutcomeJson } from '@rollcall/answers'
-import type { Connection } from '@rollcall/connection'
-import { adminClient, adminToken, reportRestriction } from '@rollcall/connection'
+import { adminClient, adminToken, type Connection, reportRestriction } from '@rollcall/connection'
 import { quoteText } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'
 import { findPeople, type Person } from './find-people.ts'

@@ -18,7 +18,7 @@ export interface Parent {
 const keyPathOf = (connection: Connection, tokenId: string): string =>
   connection.keyFile.isOption
     ? connection.keyFile.path
-    : join(homeOf(connection.terminal.environment), '.rollcall', 'parents', `${tokenId}.json`)
+    : join(homeOf(connection.surroundings.environment), '.rollcall', 'parents', `${tokenId}.json`)
 
 /** Each parent gets a key of its own, so that a successor shuts out a thief of the old one. */
 export const createParentKey = async (
@@ -67,7 +67,7 @@ export const findParent = async (
       throw error instanceof UsageError ? new UsageError(`${error.message} ${hint}`) : error
     })
     if (connection.credential({ isPrivileged: true }).kind !== 'init')
-      connection.terminal.note(
+      connection.surroundings.note(
         `using the cluster key on this machine, so the new token is no child of your token ${id}`,
       )
     return undefined

@@ -1,11 +1,9 @@
 /** Revokes a token that holds at one node only, in that node's file of tokens. */
 
-import type { Connection } from '@rollcall/connection'
-import { nodeConfig } from '@rollcall/connection'
+import { type Connection, nodeConfig } from '@rollcall/connection'
 import { originsOfNode } from '@rollcall/identity/node'
 import { listTokens, mintToken, revokeToken } from '@rollcall/node/admin-tokens'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT, LocalError, UsageError } from '@rollcall/terminal'
+import { CommandError, EXIT, LocalError, type Terminal, UsageError } from '@rollcall/terminal'
 import { type TokenFileOptions, tokenFile } from './admin-token-file.ts'
 import { requireNoInstances } from './instances-left.ts'
 import type { RevokeOptions } from './token-instances.ts'

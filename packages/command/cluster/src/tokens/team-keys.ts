@@ -1,5 +1,4 @@
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { clusterKey } from '@rollcall/connection'
+import { type Connection, clusterKey, type DataOptions } from '@rollcall/connection'
 import { nativeSigner } from '@rollcall/identity/node'
 import {
   type DeveloperId,

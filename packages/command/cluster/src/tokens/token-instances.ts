@@ -1,11 +1,17 @@
 /** Revokes a token of the cluster, and deals with its instances. Their heartbeats need no token, so they would go on getting requests. */
 import type { ConfirmationJson } from '@rollcall/answers'
 import { pause, RollcallError, systemClock } from '@rollcall/client'
-import type { Connection, DataOptions } from '@rollcall/connection'
-import { adminClient, requireDone, riskOfLoss, type StrictOptions, spreadJson } from '@rollcall/connection'
+import {
+  adminClient,
+  type Connection,
+  type DataOptions,
+  requireDone,
+  riskOfLoss,
+  type StrictOptions,
+  spreadJson,
+} from '@rollcall/connection'
 import { CLUSTER_TOKEN_PREFIX, parseEntityId } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { answerTo, CommandError, counted, EXIT, table } from '@rollcall/terminal'
+import { answerTo, CommandError, counted, EXIT, type Terminal, table } from '@rollcall/terminal'
 import { decideAll } from '../decisions/decide.ts'
 import { type ChangePage, fullName, gapOfChanges, readChanges } from '../logs/changes.ts'
 import { clusterTokenId, listClusterTokens, liveChildrenIn, type Revocation, revokeAnyhow } from './cluster-tokens.ts'

@@ -51,7 +51,7 @@ const clusterTokensIfAny = async (
 ): Promise<readonly TokenJson[] | undefined> => {
   const hasKey = await hasClusterKey(connection, options)
   if (!hasKey && !hasGivenToken(connection)) {
-    connection.terminal.warn(
+    connection.surroundings.warn(
       "the cluster's tokens are not listed: that needs the cluster key, or the token or login of an admin",
     )
     return undefined
@@ -61,7 +61,7 @@ const clusterTokensIfAny = async (
     return await listClusterTokens(connection, hasKey ? options : {})
   } catch (error) {
     if (!(error instanceof RollcallError || error instanceof CommandError || error instanceof UsageError)) throw error
-    connection.terminal.warn(`the cluster's tokens are not listed: ${error.message}`)
+    connection.surroundings.warn(`the cluster's tokens are not listed: ${error.message}`)
     return undefined
   }
 }

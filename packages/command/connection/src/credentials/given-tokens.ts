@@ -1,8 +1,7 @@
 /** Reads the tokens that the user has given in an option, a variable, a file or a URL. */
 
 import { tokenTextOf } from '@rollcall/identity/node'
-import type { Surroundings } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Surroundings, UsageError } from '@rollcall/terminal'
 import { latestTokenIn, tokenIn, tokensIn } from '../credentials/token-text.ts'
 import { type RegistryOptions, tokenInUrls } from '../nodes/registry.ts'
 

@@ -2,8 +2,7 @@
 
 import { join } from 'node:path'
 import { type KeyPair, readKeyFile } from '@rollcall/identity/node'
-import type { Surroundings } from '@rollcall/terminal'
-import { homeOf, LocalError } from '@rollcall/terminal'
+import { homeOf, LocalError, type Surroundings } from '@rollcall/terminal'
 
 export class KeyFile {
   readonly #option: string | undefined

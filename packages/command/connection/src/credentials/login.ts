@@ -1,7 +1,6 @@
 /** Gives a command the token of a saved login. Each use reads the file again, because other commands renew it too. */
 import { type Failure, fail, ok, type Result } from '@rollcall/protocol'
-import type { Surroundings } from '@rollcall/terminal'
-import { LocalError } from '@rollcall/terminal'
+import { LocalError, type Surroundings } from '@rollcall/terminal'
 import { isForAll, isForAny, loginFileOf, readLogins, type SavedLogin } from './login-file.ts'
 
 /** Time after a failed renewal in which requests do not wait for another one. */

@@ -1,7 +1,6 @@
 import { withoutQuotes } from '@rollcall/identity/node'
 import { CLUSTER_TOKEN_PREFIX, parseTeamToken } from '@rollcall/protocol'
-import type { Environment } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Environment, UsageError } from '@rollcall/terminal'
 
 /** Returns a token without what users copy along with it; undefined for an empty text. @throws UsageError if it is invalid. */
 export const tokenIn = (text: string | undefined, source: string): string | undefined => {

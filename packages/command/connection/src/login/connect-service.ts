@@ -1,8 +1,7 @@
 /** `rollcall login SERVICE` and `rollcall logout SERVICE`: the account or key with which the caller's calls of one service run. */
 import type { ConnectionJson } from '@rollcall/answers'
 import { errorSpec, type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT, UsageError } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal, UsageError } from '@rollcall/terminal'
 import type { Connection } from '../connection.ts'
 import { askKey, askLine } from './ask.ts'
 import { browserCommand, openPage } from './browser.ts'

@@ -1,8 +1,7 @@
 /** Gets tokens from the issuer of the registries in use, and saves them once a node has accepted them. */
 import { RollcallClient, systemClock } from '@rollcall/client'
 import { isEntra, isJsonObject, isOkta, type JsonObject, lastingLogin } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError } from '@rollcall/terminal'
+import { CommandError, type Terminal } from '@rollcall/terminal'
 import { getValidatedIdTokenClaims, type TokenEndpointResponse } from 'oauth4webapi'
 import type { Connection } from '../connection.ts'
 import { Issuer, loginFailed } from '../credentials/issuer.ts'

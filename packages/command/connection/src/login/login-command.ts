@@ -1,7 +1,6 @@
 import { constants } from 'node:os'
 import { isJsonObject, type JsonObject, textsIn } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, facts, onStopSignal, UsageError } from '@rollcall/terminal'
+import { CommandError, facts, onStopSignal, type Terminal, UsageError } from '@rollcall/terminal'
 import { type Command, InvalidArgumentError } from 'commander'
 import type { Connection, Invocation } from '../connection.ts'
 import type { SavedLogin } from '../credentials/login-file.ts'

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import type { Invocation } from '../connection.ts'
 import { withLock } from '../credentials/lock.ts'

@@ -3,8 +3,7 @@
 import { parseEnv } from 'node:util'
 import { decodeText, encodingError, readInputFile } from '@rollcall/identity/node'
 import type { Config, NodeOptions } from '@rollcall/node'
-import type { Environment, Surroundings } from '@rollcall/terminal'
-import { collect, UsageError } from '@rollcall/terminal'
+import { collect, type Environment, type Surroundings, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 
 export type DataOptions = Pick<NodeOptions, 'config' | 'data' | 'set'>

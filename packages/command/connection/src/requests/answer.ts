@@ -1,7 +1,6 @@
 /** Prints the result of a request once, or with `--watch` again after each change until stopped. */
 import { pause, RollcallError, systemClock } from '@rollcall/client'
-import type { Terminal, Views } from '@rollcall/terminal'
-import { EXIT, onStopSignal } from '@rollcall/terminal'
+import { EXIT, onStopSignal, type Terminal, type Views } from '@rollcall/terminal'
 import type { Command } from 'commander'
 
 export interface Answer extends Views {

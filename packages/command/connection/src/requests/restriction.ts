@@ -1,7 +1,6 @@
 /** Reports a change of who has access. It is done only if it has matched something, and a majority of the full nodes has it. */
 import type { ConfirmationJson } from '@rollcall/answers'
-import type { Terminal, Views } from '@rollcall/terminal'
-import { CommandError, EXIT } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal, type Views } from '@rollcall/terminal'
 import type { Command } from 'commander'
 
 export interface StrictOptions {

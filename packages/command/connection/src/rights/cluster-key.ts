@@ -22,7 +22,7 @@ const withKeyConfig = async <T>(
 ): Promise<T> => {
   const node = await import('@rollcall/node/cluster-key')
   const saved = namesKey(connection, options) ? undefined : connection.savedCluster?.folder
-  const config = await nodeConfig(connection.terminal, saved === undefined ? options : { ...options, data: saved })
+  const config = await nodeConfig(connection.surroundings, saved === undefined ? options : { ...options, data: saved })
   try {
     return await use(config, node)
   } catch (error) {
@@ -37,7 +37,7 @@ const withKeyConfig = async <T>(
 const NAMING_VARIABLES = ['ROLLCALL_NODE_DATA_DIR', 'ROLLCALL_CONFIG', 'ROLLCALL_MESH_CLUSTER_KEY_FILE']
 
 /** Returns true if the user has said where the key is. Otherwise it is in the folder of the context, or in `./data`. */
-export const namesKey = ({ terminal: { environment } }: Connection, { data, config, set }: DataOptions): boolean =>
+export const namesKey = ({ surroundings: { environment } }: Connection, { data, config, set }: DataOptions): boolean =>
   (data ?? config ?? set) !== undefined || NAMING_VARIABLES.some((name) => environment[name])
 
 /** Returns the folder of the key, which may be in the safe, with the invitations that are listed there. */
@@ -86,7 +86,7 @@ export const clusterKeyIfAny = async (connection: Connection, options: DataOptio
     if (isNamed || !(error instanceof UsageError)) throw error
   })
   if (key !== undefined && !isNamed && connection.login !== undefined)
-    connection.terminal.note('using the cluster key on this machine, so this can show more than your login allows')
+    connection.surroundings.note('using the cluster key on this machine, so this can show more than your login allows')
 }
 
 interface Ways<T> {

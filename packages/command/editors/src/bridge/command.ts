@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { toolsOption } from '@rollcall/connection'
+import { type Invocation, toolsOption } from '@rollcall/connection'
 import { mcpUrlOf, serviceUrlOf } from '@rollcall/known-editors'
 import { formatSelection, Lines, type Selection } from '@rollcall/protocol'
 import { CommandError, EXIT, keepHeapSmall, onStopSignal, UsageError } from '@rollcall/terminal'

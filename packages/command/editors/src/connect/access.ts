@@ -1,7 +1,6 @@
 /** Asks a node how an editor gets in, and says what the person needs for that. */
 import { RollcallError } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { isEditorUrl, NOT_FOR_COMMANDS } from '@rollcall/connection'
+import { type Connection, isEditorUrl, NOT_FOR_COMMANDS } from '@rollcall/connection'
 import type { Access } from '@rollcall/known-editors'
 import { CLUSTER_TOKEN_PREFIX, objectAt } from '@rollcall/protocol'
 import type { Terminal } from '@rollcall/terminal'

@@ -15,8 +15,7 @@ import {
   ok,
   type Result,
 } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError } from '@rollcall/terminal'
+import { CommandError, type Terminal } from '@rollcall/terminal'
 import { credentialOf } from '../bridge/credential.ts'
 import { Nodes } from '../bridge/nodes.ts'
 import { Session } from '../bridge/session.ts'

@@ -1,6 +1,5 @@
 /** `rollcall connect`: its arguments and options. */
-import type { Invocation } from '@rollcall/connection'
-import { toolsOption } from '@rollcall/connection'
+import { type Invocation, toolsOption } from '@rollcall/connection'
 import { EDITOR_NAMES, type EditorName } from '@rollcall/known-editors'
 import { SERVICE_ARGUMENT } from '@rollcall/services'
 import { UsageError } from '@rollcall/terminal'

@@ -1,8 +1,7 @@
 /** Prints the entry with which an editor reaches the tools of a cluster, or writes one into its file. */
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
-import type { Connection } from '@rollcall/connection'
-import { loginFileOf, readLogins } from '@rollcall/connection'
+import { type Connection, loginFileOf, readLogins } from '@rollcall/connection'
 import {
   type Access,
   EDITORS,
@@ -14,8 +13,7 @@ import {
   serviceUrlOf,
 } from '@rollcall/known-editors'
 import { formatSelection, type Selection } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal } from '@rollcall/terminal'
 import { ownCommandLine } from '../bridge/own-command.ts'
 import { accessOf, checkNode, tokenNotes } from './access.ts'
 import { checkSelection } from './check-selection.ts'

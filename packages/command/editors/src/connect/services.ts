@@ -1,12 +1,10 @@
 /** Finds the services that get an entry of their own, and names those entries. */
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { mayOnlyCall } from '@rollcall/connection'
+import { type Connection, mayOnlyCall } from '@rollcall/connection'
 import { type Access, entryNameOf } from '@rollcall/known-editors'
 import { quoteText } from '@rollcall/protocol'
 import { fullNameOf } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal } from '@rollcall/terminal'
 
 interface Offered {
   readonly team: string

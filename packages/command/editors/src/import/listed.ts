@@ -3,8 +3,7 @@
  * part of the URL that tells two servers apart. It therefore names its origin, which is read again.
  */
 import { foldText, type JsonObject } from '@rollcall/protocol'
-import type { Environment } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { type Environment, UsageError } from '@rollcall/terminal'
 import { keyOf } from '@rollcall/watcher/file'
 import { type Draft, type Origin, Reading, textIn } from './found.ts'
 import type { Output } from './output.ts'

@@ -2,8 +2,7 @@
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { cutText } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { terminalLine } from '@rollcall/terminal'
+import { type Terminal, terminalLine } from '@rollcall/terminal'
 import {
   adviceOnStart,
   type Detection,

@@ -20,7 +20,7 @@ export const checkOffer = (connection: Connection, { agentKey }: ExposeFlags, ta
     throw new UsageError(
       '--callable needs an MCP server or an A2A agent that is read: pass --url, or --stdio and its command.',
     )
-  const hasSecret = Boolean(connection.terminal.environment.ROLLCALL_SERVICE?.trim() && connection.hasTokenOrLogin)
+  const hasSecret = Boolean(connection.surroundings.environment.ROLLCALL_SERVICE?.trim() && connection.hasTokenOrLogin)
   if (teamInUse(connection) === undefined && !hasSecret)
     throw new UsageError(
       "--callable needs the token of a team in ROLLCALL_TOKEN, and no --key; `rollcall team token NAME` prints one. The key of one of Zynd's agents goes into --agent-key.",
@@ -36,13 +36,13 @@ export const sameAgentProof = async (
   { agentKey }: ExposeFlags,
   id: string,
 ): Promise<Pick<Callable, 'same_as'>> => {
-  const { ZYND_AGENT_KEYPAIR_PATH: ofAgent, ZYND_SERVICE_KEYPAIR_PATH: ofService } = connection.terminal.environment
+  const { ZYND_AGENT_KEYPAIR_PATH: ofAgent, ZYND_SERVICE_KEYPAIR_PATH: ofService } = connection.surroundings.environment
   const usual =
     agentKey === undefined && (ofAgent || ofService) ? await readKeyFile(ofAgent || ofService || '') : undefined
   const pair =
     agentKey === undefined
       ? usual?.ok && usual.value
-      : await connection.keyFile.read(connection.terminal.path(agentKey, '--agent-key'))
+      : await connection.keyFile.read(connection.surroundings.path(agentKey, '--agent-key'))
   if (!pair) return {}
   const { publicKey, sign } = nativeSigner(pair.seed)
   return { same_as: { public_key: formatKey(publicKey), signature: formatSignature(await sign(sameAgentText(id))) } }

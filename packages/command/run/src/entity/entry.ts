@@ -1,8 +1,7 @@
 /** Turns the options of `rollcall run` into one entry of a watcher's file, which the parser of that file then reads. */
 import type { EntityFields } from '@rollcall/client'
 import type { Json, JsonObject } from '@rollcall/protocol'
-import type { Environment } from '@rollcall/terminal'
-import { parseHeaders, UsageError, words } from '@rollcall/terminal'
+import { type Environment, parseHeaders, UsageError, words } from '@rollcall/terminal'
 import { literal, parseFileService, ServiceError, type Spelling, type Target } from '@rollcall/watcher/command'
 import type { RunOptions } from './run.ts'
 

@@ -1,14 +1,11 @@
 /** Decides for whom `rollcall run` sends heartbeats: a new instance of a service, or the entity of a key file. */
 
 import type { EntityFields, RegisterOptions, Team } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { teamInUse } from '@rollcall/connection'
+import { type Connection, teamInUse } from '@rollcall/connection'
 import { generateSeed, nativeSigner } from '@rollcall/identity/node'
 import { foldText, nameProblem, parseFqan, parseServiceSecret, quoteText, type Signer } from '@rollcall/protocol'
-import type { ProfileOptions } from '@rollcall/services'
-import { entityKey } from '@rollcall/services'
-import type { Terminal } from '@rollcall/terminal'
-import { UsageError } from '@rollcall/terminal'
+import { entityKey, type ProfileOptions } from '@rollcall/services'
+import { type Terminal, UsageError } from '@rollcall/terminal'
 import type { Target } from '@rollcall/watcher/command'
 import { endpointKey, endpointOf } from './endpoint-key.ts'
 

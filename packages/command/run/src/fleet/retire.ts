@@ -1,8 +1,7 @@
 /** `rollcall deregister --watcher`. */
 import { hostname } from 'node:os'
 import type { Connection } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { CommandError, EXIT, UsageError } from '@rollcall/terminal'
+import { CommandError, EXIT, type Terminal, UsageError } from '@rollcall/terminal'
 import { retire, savedNames, watcherName } from '@rollcall/watcher/command'
 import { watcherTokens } from './tokens.ts'
 

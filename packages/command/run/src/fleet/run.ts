@@ -1,11 +1,17 @@
 /** `rollcall run --file`, `--docker` and `--kubernetes`: watches services until a signal arrives. */
 
-import type { Connection } from '@rollcall/connection'
-import { registrationToken } from '@rollcall/connection'
+import { type Connection, registrationToken } from '@rollcall/connection'
 import { nativeSigner } from '@rollcall/identity/node'
 import { watcherKey } from '@rollcall/services'
-import type { Environment, Terminal } from '@rollcall/terminal'
-import { CommandError, words as commaWords, EXIT, onStopSignal, UsageError } from '@rollcall/terminal'
+import {
+  CommandError,
+  words as commaWords,
+  type Environment,
+  EXIT,
+  onStopSignal,
+  type Terminal,
+  UsageError,
+} from '@rollcall/terminal'
 import {
   DockerEngine,
   dockerSource,

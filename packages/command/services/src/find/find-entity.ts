@@ -3,8 +3,7 @@
  * The catalog of the node says which service a name means.
  */
 import { type Entity, type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { teamInUse } from '@rollcall/connection'
+import { type Connection, teamInUse } from '@rollcall/connection'
 import { nativeSigner, readKeyFile } from '@rollcall/identity/node'
 import {
   type EntityId,
@@ -18,8 +17,7 @@ import {
   quoteText,
   type Subject,
 } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { AmbiguousError, CommandError, EXIT, LocalError } from '@rollcall/terminal'
+import { AmbiguousError, CommandError, EXIT, LocalError, type Terminal } from '@rollcall/terminal'
 import { nameMeantBy, resolveOrSuggest } from './meant-name.ts'
 
 /** Description of an argument that names an entity. */

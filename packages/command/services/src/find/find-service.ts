@@ -5,8 +5,7 @@ import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } f
 import type { Connection } from '@rollcall/connection'
 import { routable } from '@rollcall/core'
 import { type EntityId, foldText, parseEntityId, parseFqan, parseServiceId } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { AmbiguousError } from '@rollcall/terminal'
+import { AmbiguousError, type Terminal } from '@rollcall/terminal'
 import { findEntity } from './find-entity.ts'
 
 const INSTANCES_MAX = 1_000

@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { registrationToken, withTokenOption } from '@rollcall/connection'
+import { type Invocation, registrationToken, withTokenOption } from '@rollcall/connection'
 import { nativeSigner } from '@rollcall/identity/node'
 import { UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'

@@ -1,6 +1,5 @@
 import type { Entity, EntityFields } from '@rollcall/client'
-import type { Invocation } from '@rollcall/connection'
-import { signerInUse } from '@rollcall/connection'
+import { type Invocation, signerInUse } from '@rollcall/connection'
 import { nativeSigner } from '@rollcall/identity/node'
 import { isJsonObject } from '@rollcall/protocol'
 import { UsageError } from '@rollcall/terminal'

@@ -1,11 +1,16 @@
 import { resolve } from 'node:path'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Connection, Invocation } from '@rollcall/connection'
-import { developerInUse, registrationToken, teamInUse, withTokenOption } from '@rollcall/connection'
+import {
+  type Connection,
+  developerInUse,
+  type Invocation,
+  registrationToken,
+  teamInUse,
+  withTokenOption,
+} from '@rollcall/connection'
 import { generateSeed, keyPairOf, readKeyFile, writeKeyFile } from '@rollcall/identity/node'
 import { foldText, nameProblem, quoteText } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { durationMs, UsageError } from '@rollcall/terminal'
+import { durationMs, type Terminal, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { fullNameOf, mcpNameOption, rivalLine, secretViews } from '../words/service.ts'
 

@@ -1,6 +1,5 @@
 import type { Service, ServicesQuery } from '@rollcall/client'
-import type { Invocation } from '@rollcall/connection'
-import { printAnswer, type WatchOptions, withWatchOption } from '@rollcall/connection'
+import { type Invocation, printAnswer, type WatchOptions, withWatchOption } from '@rollcall/connection'
 import { stateInWords } from '@rollcall/protocol'
 import { EXIT, table } from '@rollcall/terminal'
 import type { Command } from 'commander'

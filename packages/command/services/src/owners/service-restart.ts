@@ -1,6 +1,5 @@
 import type { RestartJson } from '@rollcall/answers'
-import type { Invocation } from '@rollcall/connection'
-import { adminClient, adminToken, withTokenOption } from '@rollcall/connection'
+import { adminClient, adminToken, type Invocation, withTokenOption } from '@rollcall/connection'
 import { EXIT } from '@rollcall/terminal'
 import type { Command } from 'commander'
 

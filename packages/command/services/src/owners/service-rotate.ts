@@ -1,6 +1,12 @@
 import type { ConfirmationJson } from '@rollcall/answers'
-import type { Invocation } from '@rollcall/connection'
-import { developerInUse, requireDone, riskOfLoss, type StrictOptions, withStrictOption } from '@rollcall/connection'
+import {
+  developerInUse,
+  type Invocation,
+  requireDone,
+  riskOfLoss,
+  type StrictOptions,
+  withStrictOption,
+} from '@rollcall/connection'
 import { ago, durationMs } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { fullNameOf, SERVICE_ARGUMENT, secretViews } from '../words/service.ts'

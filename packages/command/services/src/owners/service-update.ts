@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { developerInUse } from '@rollcall/connection'
+import { developerInUse, type Invocation } from '@rollcall/connection'
 import { durationMs, span, UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { fullNameOf, mcpNameOption, SERVICE_ARGUMENT } from '../words/service.ts'

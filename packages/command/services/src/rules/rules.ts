@@ -1,10 +1,8 @@
 /** Reads and changes the rules of services. */
 import type { ConfirmationJson, RuleListJson, RuleOutcomeJson, ServiceRulesJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError, type RuleChange } from '@rollcall/client'
-import type { Connection } from '@rollcall/connection'
-import { adminClient, adminToken, reportRestriction, type StrictOptions } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { type ConfirmOptions, canAsk, confirm, facts } from '@rollcall/terminal'
+import { adminClient, adminToken, type Connection, reportRestriction, type StrictOptions } from '@rollcall/connection'
+import { type ConfirmOptions, canAsk, confirm, facts, type Terminal } from '@rollcall/terminal'
 import { ruleFacts, unofferedWarning } from '../words/rules.ts'
 
 /** A service that can have no rules, or a caller who may read only what its key owns. */

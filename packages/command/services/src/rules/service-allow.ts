@@ -1,5 +1,4 @@
-import type { Invocation } from '@rollcall/connection'
-import { type StrictOptions, withStrictOption, withTokenOption } from '@rollcall/connection'
+import { type Invocation, type StrictOptions, withStrictOption, withTokenOption } from '@rollcall/connection'
 import { UsageError } from '@rollcall/terminal'
 import type { Command } from 'commander'
 import { changeRules } from './rules.ts'

@@ -1,15 +1,15 @@
 import type { ApprovalsJson } from '@rollcall/answers'
-import type { Connection, Invocation } from '@rollcall/connection'
 import {
   adminClient,
   adminToken,
+  type Connection,
+  type Invocation,
   reportRestriction,
   type StrictOptions,
   withStrictOption,
   withTokenOption,
 } from '@rollcall/connection'
-import type { Terminal } from '@rollcall/terminal'
-import { counted, table } from '@rollcall/terminal'
+import { counted, type Terminal, table } from '@rollcall/terminal'
 import { Argument, type Command } from 'commander'
 
 /** `rollcall service approval`: turns approval on or off for the cluster, or lists what waits. */

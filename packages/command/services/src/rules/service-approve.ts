@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { ApprovalsJson, ConfirmationJson, DefinitionJson } from '@rollcall/answers'
 import { type RollcallClient, RollcallError } from '@rollcall/client'
-import type { Invocation } from '@rollcall/connection'
 import {
   adminClient,
   adminToken,
+  type Invocation,
   requireDone,
   type StrictOptions,
   withStrictOption,

@@ -1,8 +1,7 @@
 /** The list of all services, as the dashboard has it. */
 import type { Service, ServicePage } from '@rollcall/client'
 import { cutText } from '@rollcall/protocol'
-import type { Terminal } from '@rollcall/terminal'
-import { ago, table } from '@rollcall/terminal'
+import { ago, type Terminal, table } from '@rollcall/terminal'
 import { blockOf } from '@rollcall/utils/service-use'
 import { callsInWords, countsInWords, painted, stateOfService } from './health.ts'
 import { fullNameOf } from './service.ts'

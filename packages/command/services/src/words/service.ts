@@ -2,8 +2,7 @@
 import type { NewSecret, Service } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
 import { isServerName, parseFqan } from '@rollcall/protocol'
-import type { Views } from '@rollcall/terminal'
-import { shellQuote, withVariables } from '@rollcall/terminal'
+import { shellQuote, type Views, withVariables } from '@rollcall/terminal'
 import { InvalidArgumentError, Option } from 'commander'
 
 export const SERVICE_ARGUMENT = 'NAME, TEAM/NAME or id of the service'

@@ -1,7 +1,6 @@
 /** Formats the answer of `GET /v1/history/ID`. The dashboard uses the same words. */
 import type { Received, UptimeSchema } from '@rollcall/answers'
-import type { Style } from '@rollcall/terminal'
-import { facts, span, table } from '@rollcall/terminal'
+import { facts, type Style, span, table } from '@rollcall/terminal'
 import { clockTime } from './timeline.ts'
 
 export type UptimeReport = Received<typeof UptimeSchema>
