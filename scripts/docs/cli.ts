@@ -4,7 +4,7 @@ import { table } from './table.ts'
 
 const HEAD = `# The command \`rollcall\`
 
-<!-- Written by scripts/make-docs.ts from the program in packages/command/cli: change the commands there, not this file. -->
+<!-- Written by scripts/make-docs.ts from the program in packages/command: change the commands there, not this file. -->
 
 \`npx rollcall …\` in a checkout, \`rollcall …\` in the image. Exit codes: 0 ok, 1 failed, 2 usage,
 3 not found, 4 rejected, 5 unreachable. \`rollcall run\` with a wrapped command returns the exit code of that command. Results

@@ -9,7 +9,7 @@ import {
   listedNameOf,
   originalOf,
   textIfReadable,
-} from '@rollcall/editors'
+} from '@rollcall/editors/import'
 import { EDITORS, type EditorName, entryLines, serviceUrlOf } from '@rollcall/known-editors'
 import { causeOf, cutText, serviceNameOf } from '@rollcall/protocol'
 import { shellQuote, terminalLine } from '@rollcall/terminal'

@@ -9,7 +9,7 @@ import {
   type KnownTools,
   originalOf,
   type Reading,
-} from '@rollcall/editors'
+} from '@rollcall/editors/import'
 import { writeUserFile } from '@rollcall/identity/node'
 import type { Json, JsonObject } from '@rollcall/protocol'
 import { type Terminal, UsageError } from '@rollcall/terminal'

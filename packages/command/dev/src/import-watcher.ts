@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { RollcallClient, RollcallError } from '@rollcall/client'
-import { lacksTools } from '@rollcall/editors'
+import { lacksTools } from '@rollcall/editors/import'
 import { serviceNameOf } from '@rollcall/protocol'
 import type { Child } from './child.ts'
 import { EditorReport, serviceOf } from './editor-report.ts'

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { type Draft, originalOf } from '@rollcall/editors'
+import { type Draft, originalOf } from '@rollcall/editors/import'
 import { readTextFile, writeUserFile } from '@rollcall/identity/node'
 import { foldText, parseJsonObject, textsIn } from '@rollcall/protocol'
 import { SERVER_IDS_FILE } from './files.ts'

@@ -1,7 +1,7 @@
 import { constants } from 'node:os'
 import { type Entity, RollcallError, type ServiceDetail } from '@rollcall/client'
 import { type Connection, type Invocation, mayOnlyCall } from '@rollcall/connection'
-import { routableOrAll } from '@rollcall/core'
+import { routableOrAll } from '@rollcall/core/routes'
 import { isJsonObject, objectAt, textsIn } from '@rollcall/protocol'
 import { findNamed, findService, type Named, rulesOf } from '@rollcall/services'
 import {

@@ -2,7 +2,7 @@
 
 import type { Entity, ServiceDetail } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
-import { routable } from '@rollcall/core'
+import { routable } from '@rollcall/core/routes'
 import { compareText, isJsonObject, parseEntityId } from '@rollcall/protocol'
 import { ambiguous, anyRoute, getAnywhere, healthIn, healthInWords, type Named } from '@rollcall/services'
 import { ago, CommandError, EXIT, type Terminal, UsageError } from '@rollcall/terminal'

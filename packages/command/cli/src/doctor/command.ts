@@ -1,6 +1,7 @@
 import { RollcallError, type ServiceDetail } from '@rollcall/client'
 import type { Connection, Invocation } from '@rollcall/connection'
-import { type Installation, installationOf, parseEditor } from '@rollcall/editors'
+import type { Installation } from '@rollcall/editors'
+import { installationOf, parseEditor } from '@rollcall/editors/editor-argument'
 import type { KeyPair } from '@rollcall/identity/node'
 import type { EditorName } from '@rollcall/known-editors'
 import { type EntityId, entityIdOf, fail, parseEntityId } from '@rollcall/protocol'

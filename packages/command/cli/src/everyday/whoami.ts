@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
 import type { TokenJson } from '@rollcall/answers'
 import { RollcallError } from '@rollcall/client'
-import { clusterTokenId } from '@rollcall/cluster'
 import { type Connection, describeToken, type Invocation, type SavedLogin } from '@rollcall/connection'
-import { CLUSTER_TOKEN_PREFIX } from '@rollcall/protocol'
+import { CLUSTER_TOKEN_PREFIX, hashOfToken, tokenIdOf, withoutTeamKey } from '@rollcall/protocol'
 import { keyView } from '@rollcall/services'
 import { facts, type Terminal } from '@rollcall/terminal'
 import type { Command } from 'commander'
@@ -17,7 +16,11 @@ export const whoami = (command: Command) => {
   return async ({ terminal, connection }: Invocation): Promise<undefined> => {
     const { team } = connection
     const { path } = connection.keyFile
-    const token = team && { team: team.name, team_id: team.id, token_id: clusterTokenId(connection.token ?? '') }
+    const token = team && {
+      team: team.name,
+      team_id: team.id,
+      token_id: tokenIdOf(hashOfToken(withoutTeamKey(connection.token ?? ''))),
+    }
     const saved = connection.login?.saved()
     const login = saved?.ok ? loginView(saved.value, Date.now()) : undefined
     if (saved?.ok === false) terminal.warn(saved.message)

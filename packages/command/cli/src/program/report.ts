@@ -2,7 +2,7 @@
 import { errorSpec, RollcallError } from '@rollcall/client'
 import { isEditorUrl, NOT_FOR_COMMANDS } from '@rollcall/connection'
 import { ERRORS, type JsonObject } from '@rollcall/protocol'
-import { statusInWords } from '@rollcall/services'
+import { statusInWords } from '@rollcall/services/health'
 import {
   AmbiguousError,
   type Candidate,

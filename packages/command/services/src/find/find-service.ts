@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto'
 import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } from '@rollcall/client'
 import type { Connection } from '@rollcall/connection'
-import { routable } from '@rollcall/core'
+import { routable } from '@rollcall/core/routes'
 import { type EntityId, foldText, parseEntityId, parseFqan, parseServiceId } from '@rollcall/protocol'
 import { AmbiguousError, type Terminal } from '@rollcall/terminal'
 import { findEntity } from './find-entity.ts'

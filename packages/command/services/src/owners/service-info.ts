@@ -1,7 +1,7 @@
 import type { ServiceRulesJson } from '@rollcall/answers'
 import { type Entity, type RollcallClient, RollcallError, type ServiceDetail } from '@rollcall/client'
 import { type Connection, type Invocation, printAnswer, type WatchOptions, withWatchOption } from '@rollcall/connection'
-import { routable } from '@rollcall/core'
+import { routable } from '@rollcall/core/routes'
 import { firstSentence, isJsonObject, revealed, textsIn } from '@rollcall/protocol'
 import { collect, count, counted, EXIT, facts, span, type Terminal, table } from '@rollcall/terminal'
 import { wayOf } from '@rollcall/utils/service-use'
