@@ -1,4 +1,4 @@
-/** Commands that find, show and change services, their rules and their alerts. */
+/** Commands for the owners of services, their rules and alerts, and the look-ups and words that other commands share. */
 
 export {
   ambiguous,

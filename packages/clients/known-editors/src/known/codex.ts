@@ -26,7 +26,7 @@ export const editor: Editor = {
   setting: {
     name: WAIT.name,
     value: WAIT.ms,
-    note: `Also set ${WAIT.name}, so that Codex waits up to ${WAIT.ms / 1_000} s for its servers to start.`,
+    note: `The file now also has ${WAIT.name}, so that Codex waits up to ${WAIT.ms / 1_000} s for its servers to start.`,
   },
   layers: [
     { in: 'system', file: 'managed_config.toml' },
