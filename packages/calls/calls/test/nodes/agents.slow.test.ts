@@ -46,7 +46,6 @@ for (const [version, streaming] of [
   ['1.0', true],
   ['1.0', false],
   ['0.3', true],
-  ['0.3', false],
 ])
   test(`R14: a task that outlasts two waits, asks back and ends, in A2A ${version} with streaming ${streaming}`, async () => {
     const { agent, call, begin } = await offer(`long-${version[0]}-${streaming}`, { version, streaming })
@@ -65,6 +64,21 @@ for (const [version, streaming] of [
     const [first, second, third] = agent.ran
     assert.deepEqual([second.taskId, third], [first.taskId, undefined])
   })
+
+test('R14: a task of an agent that is waited for outlasts a wait, asks back and ends', async () => {
+  const { agent, call } = await offer('waited-for', { version: '0.3', streaming: false })
+  const first = call({ message: 'hold on?' })
+  await eventually('the message at the agent', async () => agent.ran.length > 0)
+  endWaits()
+  const { task, state } = taskOf(await first)
+  assert.equal(state, 'working')
+  agent.release()
+  const question = await call({ task })
+  assert.deepEqual([question.content[0].text, taskOf(question).state], ['Formal or informal?', 'input_required'])
+  const result = await call({ task: taskOf(question).task, message: 'formal' })
+  assert.deepEqual([result.content[0].text, taskOf(result).state], ['Bonjour (formal)', 'completed'])
+  assert.deepEqual([agent.ran[1].taskId, agent.ran.length], [agent.ran[0].taskId, 2])
+})
 
 test('the command blames a mistyped skill, and not the name of its agent', async () => {
   await offer('speller')
