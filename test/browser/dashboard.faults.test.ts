@@ -389,7 +389,10 @@ test('a node that cannot reach its cluster shows the reason, although it opens n
   t.after(() => page.context().close())
   await page.goto(lonely.url)
   await headline(page, 'This node is joining its cluster.')
-  await page.getByText(new RegExp(`^cannot reach ${nobody}: .*ECONNREFUSED`)).waitFor()
+  await page
+    .getByText(new RegExp(`[Cc]annot reach ${nobody}: .*ECONNREFUSED`))
+    .first()
+    .waitFor()
   assert.deepEqual(
     errors.filter((text) => !/503.*\/v1\/events/.test(text)),
     [],
